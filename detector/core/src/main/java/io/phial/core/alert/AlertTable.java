@@ -9,15 +9,12 @@ import io.phial.core.alert.Findings.Explanation;
 import io.phial.core.alert.Survey.Coverage;
 import io.phial.core.health.Health;
 import io.phial.protocol.ClientIds;
-import io.phial.protocol.ClientTraits;
-import io.phial.protocol.PodIds;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -25,7 +22,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -86,11 +82,8 @@ public final class AlertTable {
   /** An alert waits no longer for the confirmation of a cluster that does not become whole. */
   static final long CONFIRM_MILLIS_MAX = 30_000;
 
-  /** A client on a lost machine has this long to return elsewhere, before that is critical. */
-  static final long MOVE_MILLIS = 180_000;
-
   /** Begins the key of a machine that is known as lost only from its groups. */
-  private static final String LOST = "lost:";
+  static final String LOST = "lost:";
 
   /** The usual limit of pods on a machine. */
   public static final int ON_MACHINE_MAX = 110;
@@ -103,9 +96,6 @@ public final class AlertTable {
 
   /** Begins the reason of such an alert. */
   public static final String AGAIN = "again and again: ";
-
-  /** Members that begin to hang within this time make one outage. */
-  private static final long OUTAGE_GAP_MILLIS = 10_000;
 
   /** What the alert about a machine says of a group that lacks its minimum at the moment. */
   public static final String BELOW_MINIMUM = "is below its minimum";
@@ -299,7 +289,7 @@ public final class AlertTable {
      * Returns a copy that ends at once unless it is confirmed, because another node has closed it.
      */
     public Row outdated() {
-      Entry entry = new Entry(this);
+      AlertEntry entry = new AlertEntry(this);
       entry.basis = Basis.UNCONFIRMED;
       entry.ending = Ending.OUTDATED;
       return entry.row(alert.closedAtMillis());
@@ -307,7 +297,7 @@ public final class AlertTable {
 
     /** Returns a copy that is closed, and news only to a receiver that takes it for open. */
     public Row ended() {
-      return new Entry(outdated())
+      return new AlertEntry(outdated())
           .row(alert.isOpen() ? alert.openedAtMillis() : alert.closedAtMillis());
     }
 
@@ -321,242 +311,10 @@ public final class AlertTable {
     }
   }
 
-  private static final class Entry {
-    final String key;
-    final Kind kind;
-    final String subject;
-    final String share;
-    final Set<String> clients = new LinkedHashSet<>();
-    List<String> examples = List.of();
-    List<Alert.Member> members = List.of();
-    List<String> blindNodes = List.of();
-    Explanation why = new Explanation("");
-    Basis basis = Basis.CONFIRMED;
-    Ending ending = Ending.RECOVERED;
-    boolean isWarning;
-
-    /** Null until the first client has joined. */
-    @Nullable String machine;
-
-    int count;
-    long openedAtMillis;
-    long beganAtMillis;
-    long dueAtMillis = Long.MAX_VALUE;
-    long patienceMillis = Long.MAX_VALUE;
-    long steadyAtMillis;
-    long unlistedAtMillis;
-    long doubtedAtMillis;
-    long endedAtMillis;
-    boolean isRetired;
-    boolean isWitnessed;
-    boolean hasRelapsed;
-    boolean hasOtherCause;
-    boolean hasBeenWell;
-    @Nullable Incident incident;
-    boolean mayFold;
-    boolean isRepeated;
-
-    /**
-     * What the history has said while it was hidden, or 0. Its patience counts from its own
-     * estimate.
-     */
-    long downSinceMillis;
-
-    /** Whether its cause was found after its patience had run out. */
-    boolean hasLasted;
-
-    long joinedAtMillis;
-
-    /** When the open alert of its group last named its subject, or 0. */
-    long namedAtMillis;
-
-    // These are about the current step.
-    boolean isFound;
-    boolean isFailing;
-    boolean hasNews;
-    boolean isExplained;
-    boolean isMilder;
-    int unnamed;
-    Impact impact = Impact.WARNING;
-    Impact impactBefore = Impact.WARNING;
-
-    Entry(String key, Kind kind, String subject) {
-      this.key = key;
-      this.kind = kind;
-      this.subject = subject;
-      this.share = Tenants.shareOf(subject);
-      isWarning = kind == Kind.CERTIFICATE;
-      machine = kind == Kind.MACHINE ? subject.substring(ClientIds.MACHINES.length()) : null;
-    }
-
-    Entry(Row row) {
-      this(row.alert.key(), row.alert.kind(), row.alert.subject());
-      clients.addAll(row.clients);
-      examples = row.alert.examples();
-      members = row.alert.members();
-      basis = row.alert.basis();
-      ending = row.alert.ending();
-      isWarning = row.alert.isWarning();
-      why = new Explanation(row.alert.reason(), row.alert.details(), row.alert.zone(), "");
-      machine = row.alert.machine();
-      count = row.alert.count();
-      openedAtMillis = row.alert.openedAtMillis();
-      joinedAtMillis = openedAtMillis;
-      dueAtMillis = row.dueAtMillis;
-      steadyAtMillis = row.steadyAtMillis;
-      unlistedAtMillis = row.unlistedAtMillis;
-      isRetired = row.isRetired;
-      beganAtMillis = row.beganAtMillis;
-      doubtedAtMillis = row.doubtedAtMillis;
-      isWitnessed = row.isWitnessed;
-      endedAtMillis = row.endedAtMillis;
-      hasRelapsed = row.hasRelapsed;
-      hasOtherCause = row.hasOtherCause;
-      hasBeenWell = row.steadyAtMillis != 0;
-      incident = row.incident;
-    }
-
-    boolean isHidden() {
-      return openedAtMillis == 0;
-    }
-
-    /** Returns whether the subject of a closed alert fails again, perhaps in a fold. */
-    boolean repeats(Set<String> closedKeys) {
-      return closedKeys.contains(key)
-          || clients.stream().anyMatch(id -> closedKeys.contains(key(Kind.CLIENT, id)));
-    }
-
-    /** Returns whether this alert about a dark machine already tells of another one. */
-    boolean explains(Entry other) {
-      if (other.kind == Kind.MACHINE || other.isWitnessed) {
-        return false;
-      } else if (other.subject.equals(subject)) {
-        return other.isHidden();
-      }
-      List<String> hit = members.stream().map(Alert.Member::id).toList();
-      if (other.kind.isAboutPhial()) {
-        // The node on the machine opens these while it is cut off, and brings them back with it.
-        return hit.contains(other.subject)
-            || (!other.blindNodes.isEmpty() && hit.containsAll(other.blindNodes));
-      }
-      if (other.kind == Kind.GROUP) {
-        return other.mayBeCovered() && isNamed(other.impact.machine);
-      }
-      // A tenant can claim that a machine is lost. That must not hide the clients of others.
-      return other.isHidden()
-          && Objects.equals(machine, other.machine)
-          && (!key.startsWith(LOST) || other.subject.startsWith("_"));
-    }
-
-    /** Returns whether it is about the machine that clients give this name. */
-    boolean isNamed(String name) {
-      return kind == Kind.MACHINE
-          && PodIds.shortened(Objects.requireNonNull(machine), ClientTraits.ZONE_CHARS_MAX)
-              .equals(name);
-    }
-
-    /** Returns whether it is no news yet. A node on a dark machine opens alerts that never are. */
-    boolean mayBeCovered() {
-      return isHidden() || basis == Basis.UNCONFIRMED;
-    }
-
-    /** Returns whether it has been below its minimum for long enough to be critical. */
-    boolean hasWaited(long nowMillis) {
-      return !isWarning && (!isHidden() || dueAtMillis <= nowMillis);
-    }
-
-    boolean isGraded() {
-      return kind == Kind.GROUP || kind == Kind.MACHINE;
-    }
-
-    /**
-     * Returns whether this warning would only repeat the alert of its group. It becomes news if the
-     * member goes on failing without being named. A count can be a moment ahead of a member's
-     * health.
-     */
-    boolean isToldByGroup(long nowMillis) {
-      boolean goesOn = isFailing && nowMillis - namedAtMillis > QUIET_MILLIS;
-      return isHidden() && isWarning && namedAtMillis != 0 && !goesOn;
-    }
-
-    /** Returns whether its one client has recovered, so that any failed check renews the wait. */
-    boolean awaitsSteadyClient() {
-      return kind == Kind.CLIENT
-          && !isHidden()
-          && !isRetired
-          && clients.isEmpty()
-          && ending == Ending.RECOVERED
-          && basis == Basis.CONFIRMED;
-    }
-
-    void wentDownAt(long millis) {
-      beganAtMillis = hasOtherCause ? Math.min(beganAtMillis, millis) : millis;
-    }
-
-    void open(long nowMillis) {
-      openedAtMillis = nowMillis;
-      dueAtMillis = isGraded() ? Long.MAX_VALUE : dueAtMillis;
-      if (downSinceMillis != 0) {
-        wentDownAt(downSinceMillis);
-      }
-    }
-
-    void endsAs(Ending other) {
-      ending = other.compareTo(ending) > 0 ? other : ending;
-    }
-
-    /** A fold loses its machine for good, so that a silence for one machine hides no other. */
-    Entry joinedFrom(@Nullable String other) {
-      if (machine == null) {
-        machine = other;
-      } else if (kind == Kind.MANY && !machine.equals(other)) {
-        machine = "";
-      }
-      return this;
-    }
-
-    Row row(long closedAtMillis) {
-      String prefix = kind == Kind.GROUP || kind == Kind.MANY ? subject : Tenants.groupOf(subject);
-      String group = kind.isAboutPhial() ? "" : prefix.replaceFirst("/$", "");
-      var alert =
-          new Alert(
-              key,
-              kind,
-              subject,
-              group,
-              count,
-              examples,
-              why.reason(),
-              why.details(),
-              why.zone(),
-              machine == null ? "" : machine,
-              openedAtMillis,
-              closedAtMillis,
-              members,
-              isWarning,
-              basis,
-              ending);
-      List<String> own = closedAtMillis == 0 ? List.copyOf(clients) : List.of();
-      return new Row(
-          alert,
-          own,
-          dueAtMillis,
-          steadyAtMillis,
-          unlistedAtMillis,
-          isRetired,
-          beganAtMillis,
-          doubtedAtMillis,
-          isWitnessed && isHidden(),
-          endedAtMillis,
-          hasRelapsed,
-          hasOtherCause,
-          incident);
-    }
-  }
-
   private final long steadyMillis;
+  private final Severities severities;
   private final boolean areTenantsApart;
-  private final Map<String, Entry> entries = new LinkedHashMap<>();
+  private final Map<String, AlertEntry> entries = new LinkedHashMap<>();
   private final Quota alertsUsed = new Quota();
   private final Quota watchedUsed = new Quota();
 
@@ -567,12 +325,6 @@ public final class AlertTable {
 
   /** When the alerts closed that would count as a relapse if they opened again, by key. */
   private final Map<String, Long> closedAtMillis = new HashMap<>();
-
-  /** When the recent outages of each group began; see {@link #isRepeatedOutage}. */
-  private final Map<String, List<Long>> outagesAtMillis = new HashMap<>();
-
-  /** Whether the last step has seen all members, so that any further one that hangs is new. */
-  private boolean wasWhole;
 
   /** When this table first saw the whole cluster since it was last in a minority, or 0. */
   private long wholeAtMillis;
@@ -587,9 +339,10 @@ public final class AlertTable {
   public AlertTable(long steadyMillis, boolean areTenantsApart, List<Row> rows) {
     this.areTenantsApart = areTenantsApart;
     this.steadyMillis = steadyMillis;
+    this.severities = new Severities(steadyMillis);
     for (Row row : rows) {
       if (row.alert.isOpen()) {
-        Entry entry = new Entry(row);
+        AlertEntry entry = new AlertEntry(row);
         entries.put(entry.key, entry);
         use(entry, 1);
       } else {
@@ -625,7 +378,7 @@ public final class AlertTable {
             .toList();
     Set<String> watched = watched();
     entries.values().stream()
-        .filter(Entry::awaitsSteadyClient)
+        .filter(AlertEntry::awaitsSteadyClient)
         .forEach(entry -> watched.add(entry.subject));
     return new Interest(
         watched,
@@ -637,7 +390,7 @@ public final class AlertTable {
    * Stops waiting for clients, and lets alerts close as soon as nothing of them is listed as wrong.
    */
   public void retire(Collection<String> keys, String client, long nowMillis) {
-    for (Entry entry : entries.values()) {
+    for (AlertEntry entry : entries.values()) {
       if (keys.contains(entry.key) && !entry.isHidden()) {
         entry.isRetired = true;
         // The goodbye that retires a DEAD client may have come first.
@@ -658,7 +411,7 @@ public final class AlertTable {
 
   /** Takes the incident that the history shows for a row, unless its alert has moved on. */
   public void onMeasured(Row row, Incident incident) {
-    Entry entry = entries.get(row.alert.key());
+    AlertEntry entry = entries.get(row.alert.key());
     if (entry == null || entry.openedAtMillis != row.alert.openedAtMillis()) {
       return;
     }
@@ -702,7 +455,7 @@ public final class AlertTable {
     admitConditions(present, nowMillis);
     admitLostMachines(nowMillis);
     inhibit(nowMillis);
-    forEach(entry -> grade(entry, present, nowMillis));
+    severities.grade(entries.values(), present, nowMillis);
     forEach(entry -> weigh(entry, present, nowMillis));
     forEach(entry -> describe(entry, present.clients, nowMillis));
     forEach(entry -> noteRelapse(entry, metGroups.containsKey(entry.key)));
@@ -710,13 +463,10 @@ public final class AlertTable {
     forEach(entry -> dropIfPassed(entry, present, metGroups.containsKey(entry.key), nowMillis));
     openTogether(nowMillis);
     trimClosed(present);
-    wasWhole = !present.isPartial();
-    outagesAtMillis.values().forEach(all -> all.removeIf(at -> nowMillis - at > OUTAGES_MILLIS));
-    outagesAtMillis.values().removeIf(List::isEmpty);
     closedAtMillis.values().removeIf(atMillis -> Math.abs(nowMillis - atMillis) >= steadyMillis);
   }
 
-  private void forEach(Consumer<Entry> stage) {
+  private void forEach(Consumer<AlertEntry> stage) {
     List.copyOf(entries.values()).forEach(stage);
   }
 
@@ -731,7 +481,7 @@ public final class AlertTable {
   /** Gives each condition an alert, which stays hidden for the condition's patience. */
   private void admitConditions(Present present, long nowMillis) {
     for (Condition condition : present.conditions) {
-      Entry entry = entry(condition.key, condition.kind, condition.subject);
+      AlertEntry entry = entry(condition.key, condition.kind, condition.subject);
       if (entry.kind == Kind.GROUP && entry.steadyAtMillis != 0 && present.isPartial()) {
         // Nodes that are still loading miss members. The alert cannot close meanwhile.
         continue;
@@ -776,7 +526,7 @@ public final class AlertTable {
    * them. Silence on one machine is evidence enough if it hits several groups together.
    */
   private void admitLostMachines(long nowMillis) {
-    Map<String, List<Entry>> byMachine =
+    Map<String, List<AlertEntry>> byMachine =
         entries.values().stream()
             .filter(entry -> entry.mayBeCovered() && !entry.impact.machine.isEmpty())
             .collect(
@@ -789,11 +539,11 @@ public final class AlertTable {
             return;
           }
           // The nodes may have found it dark by themselves.
-          Entry machine =
+          AlertEntry machine =
               entries.values().stream()
                   .filter(entry -> entry.isNamed(name))
                   .max(
-                      Comparator.comparing((Entry it) -> it.isFound)
+                      Comparator.comparing((AlertEntry it) -> it.isFound)
                           .thenComparing(it -> !it.isHidden()))
                   .orElseGet(() -> entry(LOST + name, Kind.MACHINE, ClientIds.MACHINES + name));
           if (machine.key.startsWith(LOST)) {
@@ -812,123 +562,17 @@ public final class AlertTable {
         });
   }
 
-  /** Decides whether the alert of a group or a machine is a warning. It stays the same alert. */
-  private void grade(Entry entry, Present present, long nowMillis) {
-    if (!entry.isGraded()) {
-      return;
-    }
-    boolean isCritical = !entry.impact.isWarning;
-    long waitMillis = entry.patienceMillis;
-    if (entry.kind == Kind.MACHINE) {
-      isCritical |= coversCritical(entry, nowMillis);
-      waitMillis = 0;
-    }
-    boolean isOftenDown = isRepeatedOutage(entry, false, nowMillis);
-    if (isRepeatedOutage(entry, true, nowMillis) || isOftenDown) {
-      waitMillis = isOftenDown ? 0 : waitMillis;
-      entry.hasRelapsed = true;
-      entry.isRepeated = true;
-      entry.why = new Explanation(AGAIN + entry.why.reason().replace(AGAIN, ""));
-    }
-    // An outage that may yet become critical is told when that is clear.
-    if (entry.isRepeated
-        && entry.isHidden()
-        && !entry.isExplained
-        && (isOftenDown || !isCritical)) {
-      entry.isWarning = true;
-      entry.open(nowMillis);
-    }
-    if (!entry.isHidden()) {
-      regrade(entry, isCritical, waitMillis, present, nowMillis);
-    } else if (entry.isFound) {
-      if (isCritical && entry.isWarning && !entry.key.startsWith(LOST)) {
-        // The time that it has waited as a warning does not count.
-        entry.dueAtMillis = nowMillis + waitMillis;
-      }
-      entry.isWarning = !isCritical;
-    }
-  }
-
-  /** A warning becomes critical after its patience, and the reverse takes as long as a relapse. */
-  private void regrade(
-      Entry entry, boolean isCritical, long waitMillis, Present present, long nowMillis) {
-    if (isCritical != entry.isWarning) {
-      entry.dueAtMillis = Long.MAX_VALUE;
-    } else if (isCritical) {
-      entry.dueAtMillis =
-          Math.min(entry.isMilder ? Long.MAX_VALUE : entry.dueAtMillis, nowMillis + waitMillis);
-    } else if (entry.isFound && !present.isPartial()) {
-      long easeMillis = entry.basis == Basis.CONFIRMED ? steadyMillis : 0;
-      entry.dueAtMillis = Math.min(entry.dueAtMillis, nowMillis + easeMillis);
-    }
-    if (entry.dueAtMillis <= nowMillis && entry.isFound) {
-      entry.isWarning = !isCritical;
-      entry.dueAtMillis = Long.MAX_VALUE;
-      entry.basis = present.coverage == Coverage.MINORITY ? Basis.CUT_OFF : entry.basis;
-    }
-  }
-
-  /** Counts the outages of a group: all of them, or those that take it below its minimum. */
-  private boolean isRepeatedOutage(Entry group, boolean countsAll, long nowMillis) {
-    ToIntFunction<Impact> hung = impact -> (countsAll || !impact.isWarning) ? impact.hung : 0;
-    if (hung.applyAsInt(group.impact) == 0) {
-      return false;
-    }
-    List<Long> began =
-        outagesAtMillis.computeIfAbsent(countsAll + group.key, first -> new ArrayList<>());
-    if (wasWhole
-        && hung.applyAsInt(group.impact) > hung.applyAsInt(group.impactBefore)
-        && began.stream().allMatch(atMillis -> nowMillis - atMillis >= OUTAGE_GAP_MILLIS)) {
-      began.add(nowMillis);
-    }
-    return began.size() >= OUTAGES_MIN;
-  }
-
-  /**
-   * Names the groups that a machine's alert covers, and returns whether any of that is critical.
-   */
-  private boolean coversCritical(Entry machine, long nowMillis) {
-    Map<String, String> named = new LinkedHashMap<>();
-    for (Alert.Member member : machine.members) {
-      boolean wasBelow = member.reason().equals(BELOW_MINIMUM);
-      named.put(member.id(), wasBelow ? "was below its minimum" : member.reason());
-    }
-    boolean isCritical = false;
-    for (Entry other : entries.values()) {
-      if (other.kind.isAboutPhial() || !other.isFailing || !machine.explains(other)) {
-        continue;
-      }
-      if (other.kind != Kind.GROUP) {
-        isCritical |=
-            !other.subject.equals(machine.subject)
-                && other.beganAtMillis != 0
-                && nowMillis - other.beganAtMillis >= MOVE_MILLIS;
-      } else if (other.impact.isWarning
-          || (machine.isWarning && !machine.isHidden() && !other.hasWaited(nowMillis))) {
-        named.putIfAbsent(other.subject, "has lost a member");
-      } else {
-        named.put(other.subject, BELOW_MINIMUM);
-        isCritical = true;
-      }
-    }
-    machine.members =
-        named.entrySet().stream()
-            .limit(2L * ON_MACHINE_MAX)
-            .map(one -> new Alert.Member(one.getKey(), one.getValue()))
-            .toList();
-    return isCritical;
-  }
-
   /** Holds back the alerts that the one about a machine or a group already tells. */
   private void inhibit(long nowMillis) {
-    List<Entry> machines = entries.values().stream().filter(e -> e.kind == Kind.MACHINE).toList();
+    List<AlertEntry> machines =
+        entries.values().stream().filter(e -> e.kind == Kind.MACHINE).toList();
     Set<String> named = new HashSet<>();
-    for (Entry group : entries.values()) {
+    for (AlertEntry group : entries.values()) {
       if (group.kind == Kind.GROUP && group.isFailing && !group.isHidden()) {
         group.members.forEach(member -> named.add(member.id()));
       }
     }
-    for (Entry entry : entries.values()) {
+    for (AlertEntry entry : entries.values()) {
       entry.namedAtMillis = named.contains(entry.subject) ? nowMillis : entry.namedAtMillis;
       entry.isExplained =
           machines.stream().anyMatch(one -> one.explains(entry)) || entry.isToldByGroup(nowMillis);
@@ -938,7 +582,7 @@ public final class AlertTable {
   /**
    * Drops a hidden alert whose cause has passed. Clients that are back have failed all the same.
    */
-  private void dropIfPassed(Entry entry, Present present, boolean isMet, long nowMillis) {
+  private void dropIfPassed(AlertEntry entry, Present present, boolean isMet, long nowMillis) {
     // A group that could not be counted keeps its wait, or recurring trouble would hide it.
     boolean isUncounted = entry.kind == Kind.GROUP && present.isPartial() && !isMet;
     if (!entry.isHidden()) {
@@ -968,7 +612,7 @@ public final class AlertTable {
   /**
    * Watches a client again that has failed, or has failed a check, before its alert could close.
    */
-  private void resume(Entry entry, Present present, long nowMillis) {
+  private void resume(AlertEntry entry, Present present, long nowMillis) {
     Health health =
         entry.awaitsSteadyClient() ? present.clients.watched().get(entry.subject) : null;
     if (health != null && (health.isFailing() || health == Health.UNSTEADY)) {
@@ -977,14 +621,14 @@ public final class AlertTable {
   }
 
   /** Notes what decides how long an alert waits before it closes, and how long its incident was. */
-  private void noteRelapse(Entry entry, boolean isMet) {
+  private void noteRelapse(AlertEntry entry, boolean isMet) {
     entry.hasOtherCause |= entry.isFailing && isMet;
     entry.hasRelapsed |=
         entry.isFailing && (entry.hasBeenWell || entry.repeats(closedAtMillis.keySet()));
   }
 
   /** Lets go of the clients that are well, or that nobody waits for. */
-  private void follow(Entry entry, Present present) {
+  private void follow(AlertEntry entry, Present present) {
     entry.isFound = false;
     entry.isFailing = false;
     entry.unnamed = 0;
@@ -1021,7 +665,7 @@ public final class AlertTable {
 
   /** Returns why nobody waits for a client any longer, or null. Its health is null if unlisted. */
   private static @Nullable Ending endingOf(
-      String id, @Nullable Health health, Entry entry, Present present) {
+      String id, @Nullable Health health, AlertEntry entry, Present present) {
     if (health == Health.WELL) {
       return Ending.RECOVERED;
     } else if (health != null && health != Health.LEFT) {
@@ -1037,7 +681,7 @@ public final class AlertTable {
   }
 
   /** Doubts what a minority finds, until the whole cluster finds it too. */
-  private void weigh(Entry entry, Present present, long nowMillis) {
+  private void weigh(AlertEntry entry, Present present, long nowMillis) {
     if (entry.isWitnessed) {
       entry.basis = Basis.CONFIRMED;
     } else if (entry.isExplained && !entry.isHidden()) {
@@ -1068,7 +712,7 @@ public final class AlertTable {
     if (row.alert.basis() != Basis.CUT_OFF) {
       return row;
     }
-    Entry entry = new Entry(row);
+    AlertEntry entry = new AlertEntry(row);
     entry.basis = Basis.UNCONFIRMED;
     return entry.row(row.alert.closedAtMillis());
   }
@@ -1077,25 +721,25 @@ public final class AlertTable {
   private void admit(List<Tally.Count> failing, long nowMillis) {
     Set<String> known = watched();
     Map<String, Integer> together = new HashMap<>();
-    List<Entry> foldable =
+    List<AlertEntry> foldable =
         entries.values().stream().filter(e -> e.mayFold && e.isHidden()).toList();
     foldable.forEach(entry -> together.merge(Tenants.groupOf(entry.subject), 1, Integer::sum));
     for (Tally.Count count : failing) {
       int size = count.isGroup() ? count.ids().size() + count.unnamed() : 0;
       together.merge(count.subject(), count.hasFailedStart() ? FOLD_MIN : size, Integer::sum);
     }
-    for (Entry single : foldable) {
+    for (AlertEntry single : foldable) {
       String group = Tenants.groupOf(single.subject);
       if (together.getOrDefault(group, 0) >= FOLD_MIN) {
         remove(single);
-        Entry fold = place(Kind.MANY, group).joinedFrom(single.machine);
+        AlertEntry fold = place(Kind.MANY, group).joinedFrom(single.machine);
         fold.dueAtMillis = Math.min(fold.dueAtMillis, single.dueAtMillis);
         watch(fold, single.subject, nowMillis);
       }
     }
     for (Tally.Count count : failing) {
       String group = count.subject();
-      Entry fold = entries.get(key(Kind.MANY, group));
+      AlertEntry fold = entries.get(key(Kind.MANY, group));
       boolean folds =
           count.isGroup()
               && (together.getOrDefault(group, 0) >= FOLD_MIN
@@ -1104,7 +748,7 @@ public final class AlertTable {
         if (known.add(id)) {
           // A client that fails again before its alert has closed stays with that alert.
           boolean isSingle = !folds || entries.containsKey(key(Kind.CLIENT, id));
-          Entry entry = isSingle ? place(Kind.CLIENT, id) : place(Kind.MANY, group);
+          AlertEntry entry = isSingle ? place(Kind.CLIENT, id) : place(Kind.MANY, group);
           entry.mayFold = entry.kind == Kind.CLIENT && count.isGroup();
           watch(entry.joinedFrom(count.machine()), id, nowMillis);
         }
@@ -1117,7 +761,7 @@ public final class AlertTable {
   }
 
   /** Returns the alert of a subject, or the overflow if its tenant has no room for another. */
-  private Entry place(Kind kind, String subject) {
+  private AlertEntry place(Kind kind, String subject) {
     long own = alertsUsed.of(Tenants.shareOf(subject));
     boolean isFull = alertsUsed.total() >= (own == 0 ? OPEN_WITH_RESERVE_MAX : OPEN_MAX);
     if (entries.containsKey(key(kind, subject)) || (own < PER_TENANT_MAX && !isFull)) {
@@ -1127,7 +771,7 @@ public final class AlertTable {
     return entry(key(Kind.MANY, rest), Kind.MANY, rest);
   }
 
-  private void watch(Entry entry, String id, long nowMillis) {
+  private void watch(AlertEntry entry, String id, long nowMillis) {
     entry.joinedAtMillis = nowMillis;
     entry.isFound = true;
     entry.isFailing = true;
@@ -1146,7 +790,7 @@ public final class AlertTable {
     }
   }
 
-  private static void describe(Entry entry, Findings findings, long nowMillis) {
+  private static void describe(AlertEntry entry, Findings findings, long nowMillis) {
     entry.beganAtMillis = orNow(entry.beganAtMillis, nowMillis);
     if (entry.clients.isEmpty() && entry.unnamed == 0) {
       if (entry.why.reason().equals(UNEXPLAINED)) {
@@ -1193,7 +837,7 @@ public final class AlertTable {
   }
 
   private void closeIfSteady(
-      Entry entry, Present present, @Nullable Condition met, long nowMillis) {
+      AlertEntry entry, Present present, @Nullable Condition met, long nowMillis) {
     if (entry.isHidden()) {
       return;
     }
@@ -1231,7 +875,7 @@ public final class AlertTable {
   }
 
   /** A condition also disappears when nobody looks for it any more. That is no recovery. */
-  private static void endCondition(Entry entry, Present present, @Nullable Condition met) {
+  private static void endCondition(AlertEntry entry, Present present, @Nullable Condition met) {
     if (met != null) {
       entry.ending = met.members.isEmpty() ? Ending.RECOVERED : Ending.MINIMUM_MET;
       entry.why = new Explanation(met.reason);
@@ -1256,8 +900,8 @@ public final class AlertTable {
   private void openTogether(long nowMillis) {
     Set<String> closedKeys =
         closed.stream().map(row -> row.alert.key()).collect(Collectors.toSet());
-    Map<String, List<Entry>> due = new HashMap<>();
-    for (Entry entry : entries.values()) {
+    Map<String, List<AlertEntry>> due = new HashMap<>();
+    for (AlertEntry entry : entries.values()) {
       String tenant = areTenantsApart ? ClientIds.tenant(entry.subject) : "";
       if (entry.hasNews) {
         newsAtMillis.put(tenant, nowMillis);
@@ -1291,10 +935,10 @@ public final class AlertTable {
         });
   }
 
-  private Entry entry(String key, Kind kind, String subject) {
-    Entry entry = entries.get(key);
+  private AlertEntry entry(String key, Kind kind, String subject) {
+    AlertEntry entry = entries.get(key);
     if (entry == null) {
-      entry = new Entry(key, kind, subject);
+      entry = new AlertEntry(key, kind, subject);
       entries.put(key, entry);
       use(entry, 1);
       entry.hasNews = kind != Kind.BLIND;
@@ -1302,19 +946,19 @@ public final class AlertTable {
     return entry;
   }
 
-  private void remove(Entry entry) {
+  private void remove(AlertEntry entry) {
     entries.remove(entry.key);
     use(entry, -1);
   }
 
-  private void use(Entry entry, long sign) {
+  private void use(AlertEntry entry, long sign) {
     if (entry.kind.isAboutClients()) {
       alertsUsed.add(entry.share, sign);
       watchedUsed.add(entry.share, sign * entry.clients.size());
     }
   }
 
-  private static String key(Kind kind, String subject) {
+  static String key(Kind kind, String subject) {
     return (kind == Kind.CLIENT ? "client:" : "many:") + subject;
   }
 }

@@ -1,0 +1,248 @@
+package io.phial.core.alert;
+
+import io.phial.core.alert.Alert.Basis;
+import io.phial.core.alert.Alert.Ending;
+import io.phial.core.alert.Alert.Kind;
+import io.phial.core.alert.AlertTable.Impact;
+import io.phial.core.alert.AlertTable.Row;
+import io.phial.core.alert.Findings.Explanation;
+import io.phial.protocol.ClientIds;
+import io.phial.protocol.ClientTraits;
+import io.phial.protocol.PodIds;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** One alert of the {@link AlertTable} while it is hidden or open. Not thread-safe. */
+final class AlertEntry {
+  final String key;
+  final Kind kind;
+  final String subject;
+  final String share;
+  final Set<String> clients = new LinkedHashSet<>();
+  List<String> examples = List.of();
+  List<Alert.Member> members = List.of();
+  List<String> blindNodes = List.of();
+  Explanation why = new Explanation("");
+  Basis basis = Basis.CONFIRMED;
+  Ending ending = Ending.RECOVERED;
+  boolean isWarning;
+
+  /** Null until the first client has joined. */
+  @Nullable String machine;
+
+  int count;
+  long openedAtMillis;
+  long beganAtMillis;
+  long dueAtMillis = Long.MAX_VALUE;
+  long patienceMillis = Long.MAX_VALUE;
+  long steadyAtMillis;
+  long unlistedAtMillis;
+  long doubtedAtMillis;
+  long endedAtMillis;
+  boolean isRetired;
+  boolean isWitnessed;
+  boolean hasRelapsed;
+  boolean hasOtherCause;
+  boolean hasBeenWell;
+  @Nullable Incident incident;
+  boolean mayFold;
+  boolean isRepeated;
+
+  /**
+   * What the history has said while it was hidden, or 0. Its patience counts from its own estimate.
+   */
+  long downSinceMillis;
+
+  /** Whether its cause was found after its patience had run out. */
+  boolean hasLasted;
+
+  long joinedAtMillis;
+
+  /** When the open alert of its group last named its subject, or 0. */
+  long namedAtMillis;
+
+  // These are about the current step.
+  boolean isFound;
+  boolean isFailing;
+  boolean hasNews;
+  boolean isExplained;
+  boolean isMilder;
+  int unnamed;
+  Impact impact = Impact.WARNING;
+  Impact impactBefore = Impact.WARNING;
+
+  AlertEntry(String key, Kind kind, String subject) {
+    this.key = key;
+    this.kind = kind;
+    this.subject = subject;
+    this.share = Tenants.shareOf(subject);
+    isWarning = kind == Kind.CERTIFICATE;
+    machine = kind == Kind.MACHINE ? subject.substring(ClientIds.MACHINES.length()) : null;
+  }
+
+  AlertEntry(Row row) {
+    this(row.alert().key(), row.alert().kind(), row.alert().subject());
+    clients.addAll(row.clients());
+    examples = row.alert().examples();
+    members = row.alert().members();
+    basis = row.alert().basis();
+    ending = row.alert().ending();
+    isWarning = row.alert().isWarning();
+    why = new Explanation(row.alert().reason(), row.alert().details(), row.alert().zone(), "");
+    machine = row.alert().machine();
+    count = row.alert().count();
+    openedAtMillis = row.alert().openedAtMillis();
+    joinedAtMillis = openedAtMillis;
+    dueAtMillis = row.dueAtMillis();
+    steadyAtMillis = row.steadyAtMillis();
+    unlistedAtMillis = row.unlistedAtMillis();
+    isRetired = row.isRetired();
+    beganAtMillis = row.beganAtMillis();
+    doubtedAtMillis = row.doubtedAtMillis();
+    isWitnessed = row.isWitnessed();
+    endedAtMillis = row.endedAtMillis();
+    hasRelapsed = row.hasRelapsed();
+    hasOtherCause = row.hasOtherCause();
+    hasBeenWell = row.steadyAtMillis() != 0;
+    incident = row.incident();
+  }
+
+  boolean isHidden() {
+    return openedAtMillis == 0;
+  }
+
+  /** Returns whether the subject of a closed alert fails again, perhaps in a fold. */
+  boolean repeats(Set<String> closedKeys) {
+    return closedKeys.contains(key)
+        || clients.stream().anyMatch(id -> closedKeys.contains(AlertTable.key(Kind.CLIENT, id)));
+  }
+
+  /** Returns whether this alert about a dark machine already tells of another one. */
+  boolean explains(AlertEntry other) {
+    if (other.kind == Kind.MACHINE || other.isWitnessed) {
+      return false;
+    } else if (other.subject.equals(subject)) {
+      return other.isHidden();
+    }
+    List<String> hit = members.stream().map(Alert.Member::id).toList();
+    if (other.kind.isAboutPhial()) {
+      // The node on the machine opens these while it is cut off, and brings them back with it.
+      return hit.contains(other.subject)
+          || (!other.blindNodes.isEmpty() && hit.containsAll(other.blindNodes));
+    }
+    if (other.kind == Kind.GROUP) {
+      return other.mayBeCovered() && isNamed(other.impact.machine());
+    }
+    // A tenant can claim that a machine is lost. That must not hide the clients of others.
+    return other.isHidden()
+        && Objects.equals(machine, other.machine)
+        && (!key.startsWith(AlertTable.LOST) || other.subject.startsWith("_"));
+  }
+
+  /** Returns whether it is about the machine that clients give this name. */
+  boolean isNamed(String name) {
+    return kind == Kind.MACHINE
+        && PodIds.shortened(Objects.requireNonNull(machine), ClientTraits.ZONE_CHARS_MAX)
+            .equals(name);
+  }
+
+  /** Returns whether it is no news yet. A node on a dark machine opens alerts that never are. */
+  boolean mayBeCovered() {
+    return isHidden() || basis == Basis.UNCONFIRMED;
+  }
+
+  /** Returns whether it has been below its minimum for long enough to be critical. */
+  boolean hasWaited(long nowMillis) {
+    return !isWarning && (!isHidden() || dueAtMillis <= nowMillis);
+  }
+
+  boolean isGraded() {
+    return kind == Kind.GROUP || kind == Kind.MACHINE;
+  }
+
+  /**
+   * Returns whether this warning would only repeat the alert of its group. It becomes news if the
+   * member goes on failing without being named. A count can be a moment ahead of a member's health.
+   */
+  boolean isToldByGroup(long nowMillis) {
+    boolean goesOn = isFailing && nowMillis - namedAtMillis > AlertTable.QUIET_MILLIS;
+    return isHidden() && isWarning && namedAtMillis != 0 && !goesOn;
+  }
+
+  /** Returns whether its one client has recovered, so that any failed check renews the wait. */
+  boolean awaitsSteadyClient() {
+    return kind == Kind.CLIENT
+        && !isHidden()
+        && !isRetired
+        && clients.isEmpty()
+        && ending == Ending.RECOVERED
+        && basis == Basis.CONFIRMED;
+  }
+
+  void wentDownAt(long millis) {
+    beganAtMillis = hasOtherCause ? Math.min(beganAtMillis, millis) : millis;
+  }
+
+  void open(long nowMillis) {
+    openedAtMillis = nowMillis;
+    dueAtMillis = isGraded() ? Long.MAX_VALUE : dueAtMillis;
+    if (downSinceMillis != 0) {
+      wentDownAt(downSinceMillis);
+    }
+  }
+
+  void endsAs(Ending other) {
+    ending = other.compareTo(ending) > 0 ? other : ending;
+  }
+
+  /** A fold loses its machine for good, so that a silence for one machine hides no other. */
+  AlertEntry joinedFrom(@Nullable String other) {
+    if (machine == null) {
+      machine = other;
+    } else if (kind == Kind.MANY && !machine.equals(other)) {
+      machine = "";
+    }
+    return this;
+  }
+
+  Row row(long closedAtMillis) {
+    String prefix = kind == Kind.GROUP || kind == Kind.MANY ? subject : Tenants.groupOf(subject);
+    String group = kind.isAboutPhial() ? "" : prefix.replaceFirst("/$", "");
+    var alert =
+        new Alert(
+            key,
+            kind,
+            subject,
+            group,
+            count,
+            examples,
+            why.reason(),
+            why.details(),
+            why.zone(),
+            machine == null ? "" : machine,
+            openedAtMillis,
+            closedAtMillis,
+            members,
+            isWarning,
+            basis,
+            ending);
+    List<String> own = closedAtMillis == 0 ? List.copyOf(clients) : List.of();
+    return new Row(
+        alert,
+        own,
+        dueAtMillis,
+        steadyAtMillis,
+        unlistedAtMillis,
+        isRetired,
+        beganAtMillis,
+        doubtedAtMillis,
+        isWitnessed && isHidden(),
+        endedAtMillis,
+        hasRelapsed,
+        hasOtherCause,
+        incident);
+  }
+}
