@@ -80,6 +80,24 @@ final class ServiceRules {
 
     boolean isNew;
 
+    /** Continues the repeated outages that an earlier controller has reported. */
+    static Past of(Map<String, String> stored, List<Pod> pods, long nowMillis) {
+      Past past = new Past();
+      String fault = stored.getOrDefault("fault", "");
+      List<String> words = List.of(fault.split("[ :;]", -1));
+      for (Pod pod : fault.startsWith(AlertTable.AGAIN) ? pods : List.<Pod>of()) {
+        if (words.contains(pod.name())) {
+          Repeats repeats =
+              stored.containsKey("critical")
+                  ? past.ofGroup
+                  : past.byPod.computeIfAbsent(pod.name(), first -> new Repeats());
+          repeats.add(pod, false, nowMillis);
+          repeats.fault = fault;
+        }
+      }
+      return past;
+    }
+
     /** Takes the pods that nobody is deleting, and returns the fault or nothing. */
     String update(List<Pod> pods, int min, long nowMillis) {
       Set<String> before = readyPods;
@@ -177,7 +195,8 @@ final class ServiceRules {
       machine = first(machine, census.machine);
     }
     int ready = ready(all);
-    Past past = pasts.computeIfAbsent(services.get(0).name().key(), key -> new Past());
+    Past past =
+        pasts.computeIfAbsent(services.get(0).name().key(), key -> Past.of(stored, own, nowMillis));
     if (!isGiven) {
       // The minimum follows a scale-up only as pods arrive. One that never does is a fault.
       int before = Math.max(past.reachedMin, Integer.parseInt(stored.getOrDefault("min", "1")));
@@ -359,14 +378,19 @@ final class ServiceRules {
       // A new machine gets its daemons before it is ready.
       return wasThere || nowMillis > pod.startDueMillis(service.name().annotations());
     }
-    Pod.Crash crash = pod.crash();
-    long troubleMillis =
-        (pod.isReady() && crash != null) ? crash.atMillis() : pod.readyChangedMillis();
     return pod.isDark()
         || (wasThere
             && isBack(machine, service, nowMillis)
             && !isWell(pod, cluster, nowMillis)
-            && troubleMillis < machine.changedMillis() + RETURN_MILLIS);
+            && hasFailedWith(machine, pod));
+  }
+
+  /** Returns false if a pod has worked since its machine came back, and has failed by itself. */
+  private static boolean hasFailedWith(Cluster.Machine machine, Pod pod) {
+    Pod.Crash crash = pod.crash();
+    long troubleMillis =
+        (pod.isReady() && crash != null) ? crash.atMillis() : pod.readyChangedMillis();
+    return troubleMillis < machine.changedMillis() + RETURN_MILLIS;
   }
 
   private static boolean isBack(Cluster.Machine machine, Service service, long nowMillis) {
@@ -428,7 +452,9 @@ final class ServiceRules {
       Service service, Pod pod, Cluster.Machine machine, long nowMillis) {
     // The nodes find a silent machine long before Kubernetes does.
     boolean isOn = machine.isReady() && !pod.isDark();
-    boolean isOff = isOn ? isBack(machine, service, nowMillis) : machine.isCordoned();
+    boolean isStarting =
+        isBack(machine, service, nowMillis) && (!pod.wasReady() || hasFailedWith(machine, pod));
+    boolean isOff = isOn ? isStarting : machine.isCordoned();
     return isOff && service.kind() == Workload.Kind.DAEMON_SET;
   }
 

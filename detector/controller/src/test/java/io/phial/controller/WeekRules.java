@@ -224,7 +224,8 @@ final class WeekRules {
 
   /**
    * Returns whether a workload's silent sidecars are all that anybody can know of a lost machine.
-   * Its alert cannot wait for Kubernetes, because its pods may as well be frozen.
+   * Its alert cannot wait for Kubernetes, because its pods may as well be frozen. The silence of a
+   * pod that is being deleted is no sign.
    */
   private boolean isOnlySign(Alert alert) {
     return !hasDarkMachines
@@ -238,6 +239,7 @@ final class WeekRules {
                         .filter(
                             pod ->
                                 pod.app.hasSidecars
+                                    && !pod.isDeleted
                                     && (pod.app.subject().equals(alert.subject())
                                         || !hasOwnCause(pod.app)))
                         .map(pod -> pod.app.subject())
