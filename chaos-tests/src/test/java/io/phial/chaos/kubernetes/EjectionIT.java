@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -40,12 +41,15 @@ import org.junit.jupiter.api.io.TempDir;
 class EjectionIT {
   private static final int RUNS = Integer.getInteger("phial.kube.runs", 5);
   private static final List<String> SERVICES = List.of("web", "plain");
+  private static final String ALERTMANAGER = System.getProperty("phial.kube.alertmanager", "");
   private static final String VALUES =
       """
       node: {config: {alerts.close-after: 20s}}
       alerts:
-        receivers: ["pager http://chat.shop.svc.cluster.local:8080/cgi-bin/post format=alertmanager"]
-      """;
+        receivers: ["pager http://chat.shop.svc.cluster.local:8080/cgi-bin/post format=alertmanager"%s]
+      """
+          .formatted(
+              ALERTMANAGER.isEmpty() ? "" : ", 'real " + ALERTMANAGER + " format=alertmanager'");
 
   /** With /tmp/flaky, each of the two scripts fails every second call. With /tmp/bad, all fail. */
   private static final String SCRIPT =
@@ -211,6 +215,13 @@ class EjectionIT {
       for (String pod : pods) {
         exec(pod, "killall -STOP httpd");
       }
+      if (!ALERTMANAGER.isEmpty()) {
+        await("Alertmanager", () -> alertmanager().contains("shop/hangs"));
+        System.out.printf(
+            Locale.ROOT,
+            "all hung: Alertmanager knew after %.1f s%n",
+            (System.currentTimeMillis() - startMillis) / 1e3);
+      }
       await("the pager", () -> pagedSince(startMillis).findAny().isPresent());
       String line = pagedSince(startMillis).findFirst().orElseThrow();
       System.out.printf(
@@ -254,6 +265,13 @@ class EjectionIT {
         });
     cluster.kubectl("-n phial scale statefulset/phial --replicas 3");
     await("both ejections, once the nodes are back", () -> ready("web").size() == 3);
+  }
+
+  private static String alertmanager() throws IOException {
+    try (var alerts =
+        URI.create(ALERTMANAGER + "?filter=severity%3Dcritical").toURL().openStream()) {
+      return new String(alerts.readAllBytes(), US_ASCII);
+    }
   }
 
   private Stream<String> pagedSince(long millis) throws Exception {
