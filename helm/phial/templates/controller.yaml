@@ -83,6 +83,7 @@ spec:
             - {name: PHIAL_CA_FILE, value: /etc/phial/access/ca.crt}
             {{- end }}
             - {name: PHIAL_MACHINE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {name: PHIAL_WORKLOAD, value: "StatefulSet {{ .Release.Namespace }}/{{ include "phial.fullname" . }}"}
             - {name: PHIAL_WATCH_ALL, value: {{ quote .Values.controller.watchAll }}}
             {{- with .Values.controller.jvmOptions }}
             - {name: _JAVA_OPTIONS, value: {{ quote . }}}

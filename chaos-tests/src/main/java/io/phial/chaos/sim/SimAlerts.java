@@ -225,7 +225,7 @@ final class SimAlerts implements AlertEvaluator.Port {
         process.expectations.table.expected(),
         id -> false,
         process.gossip().majority() ? seen : Coverage.MINORITY,
-        false);
+        Survey.MachineWatch.NONE);
   }
 
   @Override

@@ -31,6 +31,11 @@ final class TestCluster {
   static final String CHART = Path.of("../helm/phial").toAbsolutePath().normalize().toString();
   static final String BUSYBOX = System.getProperty("phial.kube.busybox", "busybox:1");
   static final Duration LIMIT = Duration.ofMinutes(4);
+
+  /** Makes the machine on which it runs dark, until the table mangle is flushed. */
+  static final String CUT =
+      "iptables -w -t mangle -A PREROUTING -i eth0 -j DROP; iptables -w -t mangle -A POSTROUTING -o eth0 -j DROP; ";
+
   private static final boolean IS_KEPT = Boolean.getBoolean("phial.kube.keep");
   private static final String LABEL = "phial.io/test";
   private static final ObjectMapper JSON = new ObjectMapper();

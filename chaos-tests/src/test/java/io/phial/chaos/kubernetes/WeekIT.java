@@ -214,7 +214,7 @@ class WeekIT {
     }
     String there = "-n shop pods --field-selector spec.nodeName=" + machine;
     assertThat(cluster.get(there).findValuesAsText("app")).contains("single").containsAll(fours);
-    cluster.on(machine, cut());
+    cluster.on(machine, TestCluster.CUT);
     // No command may take longer than a few minutes.
     for (int minute = 0; minute < 10; minute++) {
       cluster.on(machine, "sleep 60");
@@ -268,7 +268,7 @@ class WeekIT {
       // Neither the sidecar nor the controller needs a further option.
       cluster.kubectl("drain --ignore-daemonsets", machine);
       cluster.kubectl("taint node " + machine, "ToBeDeletedByClusterAutoscaler=1:NoSchedule");
-      cluster.on(machine, cut());
+      cluster.on(machine, TestCluster.CUT);
       cluster.kubectl("drain --ignore-daemonsets --delete-emptydir-data", withNode);
       cluster.on(machine, "sleep 60");
       cluster.kubectl("delete node", machine);
@@ -404,11 +404,7 @@ class WeekIT {
   }
 
   private void darken(String machine, int seconds) throws Exception {
-    cluster.on(machine, cut() + "sleep " + seconds + "; iptables -w -t mangle -F");
-  }
-
-  private static String cut() {
-    return "iptables -w -t mangle -A PREROUTING -i eth0 -j DROP; iptables -w -t mangle -A POSTROUTING -o eth0 -j DROP; ";
+    cluster.on(machine, TestCluster.CUT + "sleep " + seconds + "; iptables -w -t mangle -F");
   }
 
   private static String pids(String argument) {

@@ -21,6 +21,9 @@ import java.util.stream.LongStream;
  */
 record Annotations(
     boolean isAsked, long probeMillis, Map<String, String> values, List<String> problems) {
+  /** The agent's default. It leaves time to pull the image before a startup probe begins. */
+  static final long START_MILLIS = 120_000;
+
   private static final String PREFIX = "phial.io/";
   private static final long PROBE_SECONDS_MAX = 86_400;
 
@@ -112,12 +115,9 @@ record Annotations(
     return text == null ? ifAbsent : BeatLine.millis(text);
   }
 
-  /**
-   * Returns how long a pod may take to become ready once it has a machine. The two minutes are the
-   * agent's default, and leave time to pull the image before a startup probe begins.
-   */
+  /** Returns how long a pod may take to become ready once it has a machine. */
   long startMillis() {
-    return millis("start-limit", 120_000 + probeMillis);
+    return millis("start-limit", START_MILLIS + probeMillis);
   }
 
   /** By default, an autoscaler has time to add a machine. */

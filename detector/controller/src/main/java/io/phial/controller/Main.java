@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs the controller. One thread works and beats, so a controller that hangs is DEAD. The chart
  * sets its variables: {@code PHIAL_URL}, {@code PHIAL_TOKEN_FILE}, {@code PHIAL_CA_FILE}, {@code
- * PHIAL_MACHINE} and {@code PHIAL_WATCH_ALL}.
+ * PHIAL_MACHINE}, {@code PHIAL_WATCH_ALL}, and {@code PHIAL_WORKLOAD} for the nodes' own.
  */
 public final class Main {
   private static final Logger LOG = LoggerFactory.getLogger(Main.class);
@@ -35,11 +35,14 @@ public final class Main {
   private boolean hasWorked;
   private String logged = "starting";
 
-  Main(HttpNodes nodes, KubernetesWatch watch, String machine, LongSupplier clock) {
+  Main(
+      HttpNodes nodes, KubernetesWatch watch, Map<String, String> environment, LongSupplier clock) {
     this.nodes = nodes;
     this.watch = watch;
-    this.reconciler = new Reconciler(nodes);
-    this.machine = PodIds.shortened(machine, ClientTraits.ZONE_CHARS_MAX);
+    this.reconciler = new Reconciler(nodes, environment.getOrDefault("PHIAL_WORKLOAD", ""));
+    this.machine =
+        PodIds.shortened(
+            environment.getOrDefault("PHIAL_MACHINE", ""), ClientTraits.ZONE_CHARS_MAX);
     this.clock = clock;
     this.workedAtNanos = clock.getAsLong();
     this.beatAtNanos = workedAtNanos - BEAT_NANOS;
@@ -66,8 +69,7 @@ public final class Main {
         new KubernetesWatch(
             new KubernetesClientBuilder().withConfig(config).build(),
             Boolean.parseBoolean(environment.get("PHIAL_WATCH_ALL")));
-    Main main =
-        new Main(nodes, watch, environment.getOrDefault("PHIAL_MACHINE", ""), System::nanoTime);
+    Main main = new Main(nodes, watch, environment, System::nanoTime);
     while (true) {
       main.beat(main.work());
       Thread.sleep(REST_MILLIS);

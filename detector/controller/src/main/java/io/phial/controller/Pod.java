@@ -199,6 +199,12 @@ record Pod(
         return crash == null ? reason + ": " + named(container, name) : crash.text;
       }
     }
+    if (pod.condition("PodReadyToStartContainers").text("/status").equals("False")) {
+      // Only an event names the cause, and the controller has no right to read those.
+      return "not ready: pod "
+          + name
+          + " waits for a volume, a Secret or its network; see its events";
+    }
     return containers.stream()
         .filter(one -> one.has("/state/running") && !one.is("/ready"))
         .map(

@@ -9,6 +9,7 @@ import io.phial.controller.Workload.Job;
 import io.phial.controller.Workload.Service;
 import io.phial.core.spec.Schedule;
 import io.phial.protocol.ClientIds;
+import io.phial.protocol.ClientTraits;
 import io.phial.protocol.PodIds;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -78,6 +79,7 @@ final class Reconciler {
   }
 
   private final Nodes nodes;
+  private final String keyOfNodes;
   private final ServiceRules services = new ServiceRules();
   private final Map<String, Map<String, String>> stored = new HashMap<>();
   private final Map<String, Told> told = new HashMap<>();
@@ -96,8 +98,10 @@ final class Reconciler {
   private long listedAtMillis;
   private long sweptAtMillis;
 
-  Reconciler(Nodes nodes) {
+  /** Takes the {@link Workload#key} of the StatefulSet in which the nodes run. */
+  Reconciler(Nodes nodes, String keyOfNodes) {
     this.nodes = nodes;
+    this.keyOfNodes = keyOfNodes;
   }
 
   /**
@@ -131,8 +135,13 @@ final class Reconciler {
       retireDeletedPods(cluster, nowMillis);
       sweptAtMillis = nowMillis;
     }
+    Map<String, Map<String, String>> lost = lostNodes(cluster, nowMillis);
     // This comes first, because a group that is forgotten too late raises an alert.
-    forgetOthers(id -> wanted.containsKey(id) || complaints.contains(id), nowMillis);
+    forgetOthers(
+        id -> wanted.containsKey(id) || complaints.contains(id) || lost.containsKey(id), nowMillis);
+    for (var node : lost.entrySet()) {
+      attempt(node.getKey(), nowMillis, () -> expect(node.getKey(), node.getValue()));
+    }
     services.onJobs(cluster);
     Map<String, List<Service>> byName =
         only(Service.class, cluster.workloads()).stream()
@@ -171,6 +180,25 @@ final class Reconciler {
       }
     }
     complainOfNamespaces(nowMillis);
+  }
+
+  /** Returns a group for each node of Phial that a lost machine explains. */
+  private Map<String, Map<String, String>> lostNodes(Cluster cluster, long nowMillis) {
+    Map<String, Map<String, String>> groups = new TreeMap<>();
+    for (Pod pod : cluster.pods().getOrDefault(keyOfNodes, List.of())) {
+      String id = PodIds.LOST_NODES + pod.name();
+      Cluster.Machine machine = cluster.machineOf(pod);
+      // After a long loss, Kubernetes replaces the pod once its machine is back.
+      boolean isReturning =
+          stored.containsKey(id)
+              && !pod.isReady()
+              && nowMillis - machine.changedMillis() < Annotations.START_MILLIS;
+      if (!pod.machine().isEmpty() && (machine.isReady() ? isReturning : !machine.isCordoned())) {
+        String name = PodIds.shortened(machine.name(), ClientTraits.ZONE_CHARS_MAX);
+        groups.put(id, Map.of("min", "1", "live", "1", "machine", name));
+      }
+    }
+    return groups;
   }
 
   /** If the nodes refuse this too, the controller itself is failing. */

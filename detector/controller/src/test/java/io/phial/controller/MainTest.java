@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -34,7 +35,12 @@ class MainTest {
     try {
       var nodes = new HttpNodes("http://127.0.0.1:" + server.getAddress().getPort(), "", "");
       var seconds = new AtomicLong();
-      var main = new Main(nodes, null, "m1", () -> TimeUnit.SECONDS.toNanos(seconds.get()));
+      var main =
+          new Main(
+              nodes,
+              null,
+              Map.of("PHIAL_MACHINE", "m1"),
+              () -> TimeUnit.SECONDS.toNanos(seconds.get()));
 
       seconds.set(600);
       main.beat(TROUBLE);

@@ -6,6 +6,7 @@ import io.phial.controller.Cluster.Namespace;
 import io.phial.controller.Workload.CronJob;
 import io.phial.controller.Workload.Job;
 import io.phial.controller.Workload.Service;
+import io.phial.protocol.PodIds;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -33,7 +34,7 @@ class ReconcilerTest implements Nodes {
   private final Map<String, Map<String, String>> expected = new TreeMap<>();
   private final List<String> reports = new ArrayList<>();
   private final List<String> dead = new ArrayList<>();
-  private Reconciler reconciler = new Reconciler(this);
+  private Reconciler reconciler = new Reconciler(this, "");
   private boolean isSettled = true;
   private boolean hasTime = true;
   private long nowMillis = MIDNIGHT;
@@ -42,6 +43,7 @@ class ReconcilerTest implements Nodes {
   private boolean isUnwatched;
   private int writes;
   private long machineMillis;
+  private boolean isMachineReady = true;
   private boolean isCordoned;
   private Namespace namespace = new Namespace("shop", false, false);
 
@@ -68,7 +70,7 @@ class ReconcilerTest implements Nodes {
     pass(2);
     expected.put("shop/other", Map.of("min", "1"));
     deployment(WATCH, 0);
-    reconciler = new Reconciler(this);
+    reconciler = new Reconciler(this, "");
     pass(60);
     assertThat(expected).containsOnlyKeys("shop/other");
   }
@@ -91,6 +93,7 @@ class ReconcilerTest implements Nodes {
       value = {
         "containerStatuses: [{name: app, image: x, state: {waiting: {reason: ErrImagePull}}}] | failed pull: container app of pod a cannot get the image x",
         "conditions: [{type: PodScheduled, status: 'False', message: 'No cpu. preemption: none'}] | unschedulable: pod a: No cpu",
+        "conditions: [{type: PodReadyToStartContainers, status: 'False'}] | not ready: pod a waits for a volume, a Secret or its network; see its events",
         "containerStatuses: [{name: app, state: {running: {}}}] | not ready: container app of pod a"
       })
   void shouldNameTheCauseOnceAPodIsLate(String status, String cause) throws IOException {
@@ -104,7 +107,7 @@ class ReconcilerTest implements Nodes {
     isSettled = true;
     pass(2);
     assertThat(web()).containsEntry("fault", cause);
-    reconciler = new Reconciler(this);
+    reconciler = new Reconciler(this, "");
     isSettled = false;
     pass(2);
     assertThat(web()).containsEntry("fault", cause);
@@ -123,6 +126,24 @@ class ReconcilerTest implements Nodes {
     assertThat(web()).containsEntry("fault", "OOMKilled: container app of pod a");
     pass(60);
     assertThat(web()).doesNotContainKey("fault");
+  }
+
+  @Test
+  void shouldNameTheMachineOfALostNodeUntilThatIsBack() throws IOException {
+    reconciler = new Reconciler(this, "Deployment shop/web");
+    pod("a", READY);
+    pass(2);
+    assertThat(expected).isEmpty();
+    isMachineReady = false;
+    pass(600);
+    assertThat(expected.get(PodIds.LOST_NODES + "a")).containsEntry("machine", "m");
+    isMachineReady = true;
+    machineMillis = nowMillis;
+    pod("a", "phase: Pending");
+    pass(60);
+    assertThat(expected.get(PodIds.LOST_NODES + "a")).containsEntry("machine", "m");
+    pass(120);
+    assertThat(expected).isEmpty();
   }
 
   @Test
@@ -173,7 +194,7 @@ class ReconcilerTest implements Nodes {
     job("new", "Complete");
     pass(10);
     job("unseen", "Failed");
-    reconciler = new Reconciler(this);
+    reconciler = new Reconciler(this, "");
     pass(10);
     assertThat(reports)
         .containsExactly("old END Why: failed", "new START ", "new END ", "unseen END Why: failed");
@@ -213,7 +234,7 @@ class ReconcilerTest implements Nodes {
     workloads.put("backup", CronJob.of(object("backup", "annotations: {" + WATCH + "}", rest)));
     nowMillis += 600_000;
     for (int start = 0; start < 2; start++) {
-      reconciler = new Reconciler(this);
+      reconciler = new Reconciler(this, "");
       pass(600);
     }
     assertThat(reports).singleElement().asString().matches(report);
@@ -567,7 +588,8 @@ class ReconcilerTest implements Nodes {
     for (int i = 0; i < seconds; i += 2) {
       nowMillis += 2_000;
       var byOwner = pods.values().stream().collect(Collectors.groupingBy(Pod::owner));
-      var machines = Map.of("m", new Cluster.Machine("m", true, machineMillis, isCordoned));
+      var machines =
+          Map.of("m", new Cluster.Machine("m", isMachineReady, machineMillis, isCordoned));
       reconciler.pass(
           new Cluster(
               List.copyOf(workloads.values()),

@@ -47,7 +47,7 @@ final class Week implements Nodes {
   private final Map<String, Map<String, String>> expected = new TreeMap<>();
   private final Set<String> failedJobs = new TreeSet<>();
   private final List<Condition> darkMachines = new ArrayList<>();
-  private Reconciler reconciler = new Reconciler(this);
+  private Reconciler reconciler = new Reconciler(this, "");
   private AlertTable table = new AlertTable(CLOSE_AFTER, true, List.of());
   private Notifier pager = new Notifier(true, 0, true, Notifier.State.EMPTY);
   private Notifier chat = new Notifier(false, 0, true, Notifier.State.EMPTY);
@@ -191,7 +191,7 @@ final class Week implements Nodes {
         Expected.NOTHING,
         id -> false,
         Survey.Coverage.WHOLE,
-        hasDarkMachines);
+        hasDarkMachines ? Survey.MachineWatch.AGENTS : Survey.MachineWatch.CONTROLLER);
   }
 
   private static int number(Map<String, String> options, String name) {
@@ -231,7 +231,7 @@ final class Week implements Nodes {
       case "drain", "lost" -> takeMachine(kind);
       case "restart" -> {
         rules.log("the controller restarts");
-        reconciler = new Reconciler(this);
+        reconciler = new Reconciler(this, "");
         rules.restartedMillis = cluster.nowMillis;
       }
       case "handover" -> {

@@ -20,6 +20,9 @@ public final class PodIds {
   /** Begins the failure that a sidecar reports if its own settings are wrong. */
   public static final String NOT_WATCHED = "not watched: ";
 
+  /** With a node's id, the group by which the controller says that this node's machine is lost. */
+  public static final String LOST_NODES = "_kubernetes/lost-nodes/";
+
   private static final int NAME_CHARS_MIN = 16;
   private static final int HASH_BYTES = 6;
 

@@ -13,6 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One alert of the {@link AlertTable} while it is hidden or open. Not thread-safe. */
@@ -180,6 +181,10 @@ final class AlertEntry {
         && clients.isEmpty()
         && ending == Ending.RECOVERED
         && basis == Basis.CONFIRMED;
+  }
+
+  void add(Alert.Member member) {
+    members = Stream.concat(Stream.of(member), members.stream()).toList();
   }
 
   void wentDownAt(long millis) {

@@ -560,6 +560,16 @@ public final class AlertTable {
             machine.dueAtMillis = Math.min(machine.dueAtMillis, nowMillis + Survey.CAUSE_MILLIS);
           }
         });
+    forEach(this::nameOnItsMachine);
+  }
+
+  /** Lets the alert about a machine tell of a node that it ran, and of all that this node says. */
+  private void nameOnItsMachine(AlertEntry node) {
+    if (node.kind == Kind.PHIAL && node.impact.isMachineLost) {
+      entries.values().stream()
+          .filter(machine -> machine.isNamed(node.impact.machine) && !machine.explains(node))
+          .forEach(machine -> machine.add(new Alert.Member(node.subject, "a node of Phial")));
+    }
   }
 
   /** Holds back the alerts that the one about a machine or a group already tells. */

@@ -13,9 +13,11 @@ import io.phial.core.memory.MajorityClock;
 import io.phial.core.saved.ClientRecord;
 import io.phial.membership.MemberState;
 import io.phial.membership.gossip.PeerStatus;
+import io.phial.protocol.PodIds;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -39,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * @param groups all groups with a minimum
  * @param nodes the nodes as gossip sees them
  * @param isRemoved whether an id is that of a machine that no longer exists
- * @param watchesMachines whether a dark machine may turn out to explain the loss of a node
+ * @param machineWatch who may find that a lost machine explains the silence of a node
  */
 public record Survey(
     String self,
@@ -50,7 +52,7 @@ public record Survey(
     Expected expected,
     Predicate<String> isRemoved,
     Coverage coverage,
-    boolean watchesMachines) {
+    MachineWatch machineWatch) {
 
   // How long each condition must last before it is worth an alert.
   private static final long LOST_MILLIS = 3_000;
@@ -67,6 +69,22 @@ public record Survey(
 
   /** Longer than anybody would leave the alert about a controller open. */
   private static final long NEVER_MILLIS = 365 * 86_400_000L;
+
+  /** Who finds lost machines, and how long that may take. */
+  public enum MachineWatch {
+    /** Nobody does. */
+    NONE(LOST_MILLIS),
+    /** The nodes hear an agent on each machine. */
+    AGENTS(CAUSE_MILLIS),
+    /** Kubernetes needs almost a minute, and as long again if it must move the controller. */
+    CONTROLLER(2 * UNCERTAIN_MILLIS);
+
+    private final long millis;
+
+    MachineWatch(long millis) {
+      this.millis = millis;
+    }
+  }
 
   /** How much of the cluster the answers cover. */
   public enum Coverage {
@@ -156,7 +174,15 @@ public record Survey(
                 .toList());
     List<Condition> conditions = new ArrayList<>();
     List<Condition> metGroups = new ArrayList<>();
+    Map<String, Impact> lostWithMachine = new HashMap<>();
     for (Group group : groups) {
+      if (group.managed != null && group.id.startsWith(PodIds.LOST_NODES)) {
+        String machine = group.managed.machine;
+        lostWithMachine.put(
+            group.id.substring(PodIds.LOST_NODES.length()),
+            new Impact(true, 0, machine, !machine.isEmpty()));
+        continue;
+      }
       Findings.Members failing = clients.members().getOrDefault(group.id, Findings.Members.NONE);
       if (group.live >= group.min) {
         metGroups.add(condition(group, "has its minimum again", failing, 0));
@@ -178,16 +204,19 @@ public record Survey(
     answers.forEach(answer -> conditions.addAll(answer.machines));
     problems().forEach((node, own) -> addProblems(node, own, conditions));
     clients.blindness().forEach(one -> conditions.add(blind(one)));
-    long lostMillis = watchesMachines ? CAUSE_MILLIS : LOST_MILLIS;
     Set<String> wellNodes = new HashSet<>();
     for (PeerStatus node : nodes) {
       MemberState state = node.state();
       if (state == MemberState.DEAD || state == MemberState.UNREACHABLE) {
         String reason = "this node is " + state + fateOfClients(state) + "; " + node.reason();
-        long patienceMillis = state == MemberState.DEAD ? lostMillis : PROBLEM_MILLIS;
+        long patienceMillis =
+            Math.max(
+                state == MemberState.DEAD ? LOST_MILLIS : PROBLEM_MILLIS,
+                node.hasRefused() ? 0 : machineWatch.millis);
         conditions.add(
             Condition.lostNode(node.node().id(), reason, patienceMillis)
-                .dated(Math.max(0, node.silenceNanos() / Nanos.MILLI), 0));
+                .dated(Math.max(0, node.silenceNanos() / Nanos.MILLI), 0)
+                .with(lostWithMachine.getOrDefault(node.node().id(), Impact.WARNING)));
       } else if (state == MemberState.ALIVE || state == MemberState.LEFT) {
         wellNodes.add(node.node().id());
       }
@@ -211,7 +240,12 @@ public record Survey(
         && answers.stream()
             .filter(answer -> answer.node.equals(self))
             .flatMap(answer -> answer.problems.stream())
-            .anyMatch(problem -> problem.cause() == Problem.Cause.MACHINES);
+            .map(Problem::cause)
+            .anyMatch(
+                cause ->
+                    cause == Problem.Cause.MACHINES
+                        || (cause == Problem.Cause.TOKEN_KEYS
+                            && machineWatch == MachineWatch.CONTROLLER));
   }
 
   /** Returns whether the death of any client or group would be found now. */

@@ -4,6 +4,7 @@ import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.core.alert.Alert.Ending;
@@ -21,8 +22,12 @@ import io.phial.core.shard.VerdictChange;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.IntervalPreferences;
 import io.phial.core.spec.Schedule;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.wire.NodeInfo;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.FailedCheck;
+import io.phial.protocol.PodIds;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -57,6 +62,7 @@ class FromBeatToChatTest {
   private Coverage coverage = Coverage.WHOLE;
   private final Map<String, Survey.Managed> managed = new HashMap<>();
   private List<AlertTable.Condition> machines = List.of();
+  private List<PeerStatus> nodes = List.of();
   private boolean isChatAway;
   private boolean canTell;
   private long nowNanos;
@@ -147,11 +153,11 @@ class FromBeatToChatTest {
         List.of(answer),
         List.of(),
         groups,
-        List.of(),
+        nodes,
         health.expected(),
         id -> false,
         coverage,
-        false);
+        Survey.MachineWatch.CONTROLLER);
   }
 
   private int liveMembers(String group) {
@@ -270,6 +276,43 @@ class FromBeatToChatTest {
     manage("not ready: pod b");
     pass(60);
     assertThat(news()).hasSize(4).endsWith("OPENED group:shop/web");
+  }
+
+  @Test
+  void shouldLetALostMachineSpeakForTheNodeThatItRan() {
+    nodes = List.of(deadNode("evidence: silence"));
+    pass(60);
+    minimums.put(PodIds.LOST_NODES + "n2", 1);
+    managed.put(PodIds.LOST_NODES + "n2", new Survey.Managed("c", "", 0, false, "m", 120_000));
+    pass(600);
+    assertThat(news()).containsExactly("OPENED lost:m");
+    assertThat(last().members()).map(Alert.Member::id).containsExactly("n2");
+    managed.clear();
+    minimums.clear();
+    pass(180);
+    assertThat(news()).contains("OPENED node:n2", "CLOSED lost:m");
+  }
+
+  @Test
+  void shouldNotWaitForTheLossOfAMachineThatRefusesConnections() {
+    nodes = List.of(deadNode("evidence: probe refused"));
+    pass(15);
+    assertThat(news()).containsExactly("OPENED node:n2");
+  }
+
+  private static PeerStatus deadNode(String reason) {
+    var at = new Endpoint("10.0.0.2", 7946);
+    return new PeerStatus(
+        new NodeInfo("n2", "", at, at, at, at, 1),
+        1,
+        MemberState.DEAD,
+        99,
+        0,
+        0,
+        true,
+        false,
+        false,
+        reason);
   }
 
   @Test

@@ -281,7 +281,7 @@ class HundredDaysOfAlertsTest {
             health.expected(),
             id -> false,
             isCutOff ? Coverage.MINORITY : Coverage.WHOLE,
-            false);
+            Survey.MachineWatch.NONE);
     table.step(survey.present(List.of()), nowMillis);
     chat.cutOff(isCutOff);
     List<Notice> notices = chat.poll(table.alerts(), any -> false, nowMillis);

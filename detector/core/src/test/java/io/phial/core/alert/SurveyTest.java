@@ -45,7 +45,7 @@ class SurveyTest {
         Expected.NOTHING,
         id -> false,
         coverage,
-        false);
+        Survey.MachineWatch.NONE);
   }
 
   @Test

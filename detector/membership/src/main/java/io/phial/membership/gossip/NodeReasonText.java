@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds the human-readable reasons for node verdicts. */
 final class NodeReasonText {
+  static final String REFUSED = "evidence: probe refused";
+
   private static final String SAID_GOODBYE = "said goodbye";
 
   private NodeReasonText() {}
@@ -34,7 +36,8 @@ final class NodeReasonText {
         + silence(options, subject, nowNanos)
         + "; "
         + who
-        + "; evidence: probe refused";
+        + "; "
+        + REFUSED;
   }
 
   static String acquitted(
@@ -65,11 +68,11 @@ final class NodeReasonText {
   }
 
   static String refusing() {
-    return "it answers no ping; evidence: probe refused";
+    return "it answers no ping; " + REFUSED;
   }
 
   static String crashed() {
-    return "it closed its connection and answers no ping; evidence: probe refused";
+    return "it closed its connection and answers no ping; " + REFUSED;
   }
 
   static String beatsAgain(long silenceNanos) {

@@ -27,4 +27,9 @@ public record PeerStatus(
     boolean observed,
     boolean heard,
     boolean pausing,
-    String reason) {}
+    String reason) {
+  /** Returns whether its port has refused a connection, which shows that its machine runs. */
+  public boolean hasRefused() {
+    return reason.contains(NodeReasonText.REFUSED);
+  }
+}

@@ -8,10 +8,12 @@ import io.phial.core.alert.Problem;
 import io.phial.core.alert.Survey;
 import io.phial.core.alert.Survey.Answer;
 import io.phial.core.alert.Survey.Coverage;
+import io.phial.core.alert.Survey.MachineWatch;
 import io.phial.core.alert.Survey.Question;
 import io.phial.membership.net.GossipLoop;
 import io.phial.node.api.ExpectationsAnswer;
 import io.phial.node.api.Json;
+import io.phial.node.config.AuthSettings;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.Management;
 import io.phial.node.config.NodeConfig;
@@ -64,7 +66,7 @@ public final class ClusterSurvey {
   private final ExpectationCounts counts;
   private final Certificates certificates;
   private final Machines machines;
-  private final boolean watchesMachines;
+  private final MachineWatch machineWatch;
   private final Shards shards;
   private final Predicate<String> isDeclaredGone;
   private final Supplier<List<Problem>> problems;
@@ -86,7 +88,7 @@ public final class ClusterSurvey {
       Supplier<List<Problem>> problems) {
     this.certificates = certificates;
     this.machines = machines;
-    this.watchesMachines = !config.auth().machineAccount().isEmpty();
+    this.machineWatch = machineWatch(config.auth());
     this.isDeclaredGone = isDeclaredGone;
     this.vertx = vertx;
     this.selfId = config.node().id();
@@ -97,6 +99,13 @@ public final class ClusterSurvey {
     this.counts = counts;
     this.shards = shards;
     this.problems = problems;
+  }
+
+  private static MachineWatch machineWatch(AuthSettings auth) {
+    if (!auth.machineAccount().isEmpty()) {
+      return MachineWatch.AGENTS;
+    }
+    return auth.controllerAccount().isEmpty() ? MachineWatch.NONE : MachineWatch.CONTROLLER;
   }
 
   /** Answers other nodes. Call before the store starts. */
@@ -240,7 +249,7 @@ public final class ClusterSurvey {
         expectations.expectedGroups(),
         machines::isRemoved,
         gossip.majority() && !expectations.mayBeOutdated() ? seen : Coverage.MINORITY,
-        watchesMachines);
+        machineWatch);
   }
 
   private static Survey.@Nullable Managed managed(@Nullable Expectation group) {

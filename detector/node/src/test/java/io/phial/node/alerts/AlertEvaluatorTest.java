@@ -140,7 +140,7 @@ class AlertEvaluatorTest {
                   : silent.isEmpty() && !areSlotsMoving
                       ? Survey.Coverage.WHOLE
                       : Survey.Coverage.PARTIAL,
-              false));
+              Survey.MachineWatch.NONE));
     }
 
     private Survey.Answer answer(Survey.Question question) {
