@@ -239,9 +239,8 @@ final class WeekRules {
                         .filter(
                             pod ->
                                 pod.app.hasSidecars
-                                    && !pod.isDeleted
                                     && (pod.app.subject().equals(alert.subject())
-                                        || !hasOwnCause(pod.app)))
+                                        || (!pod.isDeleted && !hasOwnCause(pod.app))))
                         .map(pod -> pod.app.subject())
                         .distinct()
                         .toList())
