@@ -345,6 +345,22 @@ class WeekIT {
     assertThat(pod.findValuesAsText("restartCount")).containsExactly("0");
   }
 
+  @Test
+  @Order(5)
+  void shouldLoadWhateverAnotherTeamHasStored() throws Exception {
+    String env = "env: [{name: %s, value: %s}],".formatted("A".repeat(60_000), "b".repeat(900_000));
+    for (int i = 0; i < 60; i++) {
+      String pod = pod("big" + i, "", "", WAIT, env);
+      cluster.kubectl(
+          "create -f", cluster.file(workload("Deployment", "big" + i, "paused: true,", "", pod)));
+    }
+    String controller = "-n phial pods -l app.kubernetes.io/component=controller";
+    cluster.kubectl("delete " + controller);
+    cluster.apply(job("job", "exit 7"));
+    await("the message", () -> heard().contains("shop/job"));
+    assertThat(cluster.get(controller).findValuesAsText("restartCount")).containsExactly("0");
+  }
+
   private String heard() throws Exception {
     return cluster.chat().substring(heardBefore).strip();
   }

@@ -3,7 +3,9 @@ package io.phial.controller;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.ListOptionsBuilder;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.ResourceDefinitionContext;
 import io.fabric8.kubernetes.client.informers.SharedIndexInformer;
@@ -18,6 +20,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -29,7 +33,9 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 final class KubernetesWatch {
-  private static final long PAGE = 100;
+  /** An object may have 1.5 MB, and any team can make a page full of them. */
+  private static final long PAGE = 10;
+
   private static final long CHECK_MILLIS = 5_000;
   private static final long SETTLE_MILLIS = 60_000;
   private static final long DELETED_MILLIS = 60_000;
@@ -57,6 +63,13 @@ final class KubernetesWatch {
     stores.addAll(List.of(pods, machines, namespaces));
   }
 
+  static KubernetesClient connect(Config config) {
+    return new KubernetesClientBuilder()
+        .withConfig(config)
+        .withKubernetesSerialization(new LenientSerialization())
+        .build();
+  }
+
   /**
    * Returns the cluster, or null while the informers load it. Blocks.
    *
@@ -82,7 +95,7 @@ final class KubernetesWatch {
       stop();
     }
     if (informers.isEmpty()) {
-      stores.forEach(this::start);
+      startAll();
     }
     if (!informers.stream().allMatch(one -> one.hasSynced() && one.isWatching())) {
       return null;
@@ -98,17 +111,23 @@ final class KubernetesWatch {
         .list(new ListOptionsBuilder().withLimit(1L).build());
   }
 
-  private void start(Store<?> store) {
-    var informer =
-        client
-            .genericKubernetesResources(store.type)
-            .inAnyNamespace()
-            .withLimit(PAGE)
-            .runnableInformer(0)
-            .removeNamespaceIndex()
-            .itemStore(store);
-    informers.add(informer);
-    var unused = informer.start();
+  /** Each informer waits for the one before it, so that only one page is in the heap at a time. */
+  private void startAll() {
+    stores.forEach(store -> informers.add(informer(store)));
+    CompletionStage<Void> loaded = CompletableFuture.completedFuture(null);
+    for (SharedIndexInformer<?> informer : informers) {
+      loaded = loaded.thenCompose(before -> informer.start());
+    }
+  }
+
+  private SharedIndexInformer<?> informer(Store<?> store) {
+    return client
+        .genericKubernetesResources(store.type)
+        .inAnyNamespace()
+        .withLimit(PAGE)
+        .runnableInformer(0)
+        .removeNamespaceIndex()
+        .itemStore(store);
   }
 
   /** New informers list everything again, so they miss nothing that has happened meanwhile. */
@@ -169,7 +188,6 @@ final class KubernetesWatch {
     @Override
     public @Nullable GenericKubernetesResource put(String key, GenericKubernetesResource object) {
       ObjectMeta metadata = object.getMetadata();
-      metadata.setManagedFields(List.of());
       Map<String, Object> fields = new HashMap<>(object.getAdditionalProperties());
       fields.put("metadata", metadata);
       deleted.remove(key);

@@ -1,7 +1,6 @@
 package io.phial.controller;
 
 import io.fabric8.kubernetes.client.Config;
-import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.PodIds;
 import java.io.IOException;
@@ -67,7 +66,7 @@ public final class Main {
             environment.getOrDefault("PHIAL_CA_FILE", ""));
     var watch =
         new KubernetesWatch(
-            new KubernetesClientBuilder().withConfig(config).build(),
+            KubernetesWatch.connect(config),
             Boolean.parseBoolean(environment.get("PHIAL_WATCH_ALL")));
     Main main = new Main(nodes, watch, environment, System::nanoTime);
     while (true) {
