@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which sick pods may leave their Service. Like Envoy's {@code max_ejection_percent}, it
@@ -58,8 +60,15 @@ public final class Ejections {
    */
   public record Decision(long grantMs, String reason) {}
 
-  /** A sick pod, when it asked last, and since when it is ejected if it is. */
-  private record Sick(String id, State state, long askedNanos, boolean isOut, long outNanos) {}
+  /** Since when a pod is ejected, and how many ready pods that has left. */
+  private record Grant(long sinceNanos, long readyAfter) {}
+
+  /** A sick pod, when it asked last, and its grant if it is ejected. */
+  private record Sick(String id, State state, long askedNanos, @Nullable Grant grant) {
+    boolean isOut() {
+      return grant != null;
+    }
+  }
 
   private final Map<String, Map<String, Sick>> groups = new HashMap<>();
   private final Quota pods = new Quota();
@@ -85,41 +94,54 @@ public final class Ejections {
       return Optional.of(new Decision(0, "too many pods are sick to keep track of them"));
     }
     pods.add(tenant, 1);
-    boolean wasOut = before != null && before.isOut;
-    Sick asker =
-        new Sick(
-            id, state, nowNanos, wasOut, (before != null && wasOut) ? before.outNanos : nowNanos);
-    own.put(id, asker);
-    String objection = objection(asker, List.copyOf(own.values()), group, nowNanos);
+    List<Sick> others = List.copyOf(own.values());
+    Grant held = before == null ? null : before.grant;
+    Sick asker = new Sick(id, state, nowNanos, held);
+    String objection = objection(asker, others, group, nowNanos);
     if (!objection.isEmpty() && group.isPartial) {
-      own.put(id, (before != null && wasOut) ? before : asker);
+      own.put(id, (before != null && before.isOut()) ? before : asker);
       return Optional.empty();
     }
-    own.put(id, new Sick(id, state, nowNanos, objection.isEmpty(), asker.outNanos));
+    Grant grant = held != null ? held : new Grant(nowNanos, ready(others, group, nowNanos) - 1);
+    own.put(id, new Sick(id, state, nowNanos, objection.isEmpty() ? grant : null));
     return Optional.of(
         new Decision(objection.isEmpty() ? GRANT_NANOS / Nanos.MILLI : 0, objection));
   }
 
-  private static String objection(Sick asker, List<Sick> sick, Group group, long nowNanos) {
+  private static String objection(Sick asker, List<Sick> others, Group group, long nowNanos) {
     // A DEAD pod belongs to its Service for as long as its sidecar asks.
     long size =
         group.alive.size()
-            + sick.stream()
+            + Stream.concat(Stream.of(asker), others.stream())
                 .filter(
                     it -> nowNanos - it.askedNanos < ASKING_NANOS && !group.alive.contains(it.id))
                 .count();
-    List<Sick> othersOut = sick.stream().filter(it -> it.isOut && !it.equals(asker)).toList();
-    long unseen = othersOut.stream().filter(it -> nowNanos - it.outNanos < COUNT_LAG_NANOS).count();
+    long unseen = recentGrants(others, nowNanos).count();
     boolean isLast =
-        asker.isOut ? group.ready == 0 : (group.ready >= 0 && group.ready - unseen < 2);
-    Comparator<Sick> order =
-        Comparator.comparing(Sick::state).thenComparing(it -> !it.isOut).thenComparing(Sick::id);
-    long ahead = sick.stream().filter(it -> order.compare(it, asker) < 0).count();
+        asker.isOut() ? group.ready == 0 : (group.ready >= 0 && group.ready - unseen < 2);
     if (size < 2 || isLast) {
       return "it is the last ready pod";
     }
-    boolean hasRoom = ahead < size / 2 && (asker.isOut || othersOut.size() < size / 2);
+    Comparator<Sick> order =
+        Comparator.comparing(Sick::state).thenComparing(it -> !it.isOut()).thenComparing(Sick::id);
+    long ahead = others.stream().filter(it -> order.compare(it, asker) < 0).count();
+    long place =
+        asker.isOut() ? ahead : Math.max(ahead, others.stream().filter(Sick::isOut).count());
+    // Not every pod that is heard gets traffic: it may be unready, or belong to a namesake.
+    long staying = asker.isOut() ? group.ready : ready(others, group, nowNanos) - 1;
+    boolean hasRoom = place < size / 2 && (group.ready < 0 || place < staying);
     return hasRoom ? "" : "at most half of a group may be ejected";
+  }
+
+  /** Returns the controller's count, or less if it does not show the latest ejections yet. */
+  private static long ready(List<Sick> sick, Group group, long nowNanos) {
+    return recentGrants(sick, nowNanos).mapToLong(Grant::readyAfter).reduce(group.ready, Math::min);
+  }
+
+  private static Stream<Grant> recentGrants(List<Sick> sick, long nowNanos) {
+    return sick.stream()
+        .flatMap(pod -> Stream.ofNullable(pod.grant))
+        .filter(grant -> nowNanos - grant.sinceNanos < COUNT_LAG_NANOS);
   }
 
   /** Forgets the pods that no longer ask. Call it every few seconds. */
@@ -130,7 +152,7 @@ public final class Ejections {
 
   private void expire(Map<String, Sick> own, long nowNanos) {
     for (Sick pod : List.copyOf(own.values())) {
-      if (nowNanos - pod.askedNanos >= (pod.isOut ? GRANT_NANOS : ASKING_NANOS)) {
+      if (nowNanos - pod.askedNanos >= (pod.isOut() ? GRANT_NANOS : ASKING_NANOS)) {
         own.remove(pod.id);
         pods.add(ClientIds.tenant(pod.id), -1);
       }

@@ -43,6 +43,18 @@ class EjectionsTest {
   }
 
   @Test
+  void shouldEjectNoMorePodsThanStayReady() {
+    String[] heard = {"a", "b", "c", "of-namesake-1", "of-namesake-2", "of-namesake-3"};
+    assertThat(isGranted("a", State.FAILING, 3, heard)).isTrue();
+    assertThat(isGranted("b", State.FAILING, 3, heard)).as("before the count shows a").isFalse();
+    nowNanos += 6 * SECOND;
+    assertThat(isGranted("b", State.FAILING, 2, heard)).isFalse();
+    assertThat(isGranted("b", State.FAILING, 5, heard)).isTrue();
+    assertThat(isGranted("c", State.FAILING, 4, heard)).as("once the count shows b").isTrue();
+    assertThat(isGranted("c", State.FAILING, 2, heard)).as("when another is unready").isFalse();
+  }
+
+  @Test
   void shouldNeitherRenewNorRevokeWithAnIncompleteList() {
     assertThat(isGranted("a", State.DEAD, -1, "b", "c")).isTrue();
     assertThat(ejections.ask("shop/web/a", State.DEAD, new Group(Set.of(), true, -1), nowNanos))
