@@ -207,6 +207,39 @@ class EjectionIT {
   }
 
   @Test
+  @Order(4)
+  void shouldNotCountAPodThatIsDraining() throws Exception {
+    String hook = "lifecycle: {preStop: {sleep: {seconds: 200}}},";
+    String pod =
+        Manifests.pod(
+            "slow",
+            "phial.io/eject: 'true'",
+            "terminationGracePeriodSeconds: 200,",
+            SCRIPT,
+            PROBE + hook);
+    cluster.apply(
+        Manifests.workload("Deployment", "slow", "", "", pod) + Manifests.service("slow"));
+    await("its pod", () -> ready("slow").size() == 1);
+    String old = ready("slow").get(0);
+    cluster.kubectl("-n shop delete pod --wait=false", old);
+    await("its successor", () -> !ready("slow").isEmpty() && !ready("slow").contains(old));
+    await("the goodbye", () -> cluster.verdict("shop/slow/" + old).equals("LEFT"));
+    exec(ready("slow").get(0), "killall -STOP httpd");
+    await(
+        "the page",
+        () ->
+            cluster
+                .chat()
+                .lines()
+                .anyMatch(line -> line.contains("shop/slow") && line.contains("critical")));
+    assertThat(ready("slow")).hasSize(1);
+    assertThat(cluster.get("-n shop pod/" + old).at("/status/conditions").toString())
+        .doesNotContain("False");
+    cluster.kubectl("-n shop delete deployment/slow");
+    cluster.kubectl("-n shop delete pods -l app=slow --force");
+  }
+
+  @Test
   @Order(5)
   void shouldPageOnceAllPodsHaveHung() throws Exception {
     for (int run = 0; run < RUNS; run++) {

@@ -48,6 +48,8 @@ final class LivenessReporter {
   private volatile boolean leaving;
   private volatile boolean ending;
   private volatile BooleanSupplier isPodEnding = () -> false;
+  // A Service falls back on ending pods that are still ready.
+  private volatile boolean isDraining;
   private volatile boolean isBeatingApart;
   private long birth;
   private volatile String detail = "not checked yet";
@@ -102,8 +104,8 @@ final class LivenessReporter {
   }
 
   /**
-   * Says how to find out that the pod is ending. From then on, any failed check means LEFT: a
-   * program may answer 503 while it drains, or be killed together with the agent.
+   * Says how to find out that the pod is ending. Its program is then LEFT at once, although it may
+   * drain for minutes: no peer may pick it, and it counts for no minimum.
    */
   void podEndsWhen(BooleanSupplier condition) {
     isPodEnding = condition;
@@ -162,7 +164,9 @@ final class LivenessReporter {
               : "cannot push beats: the agent watches the program itself");
     }
     push.onPush();
-    alive(WatchResult.alive("beat pushed", 0), 0, payload);
+    if (!isPodEnding.getAsBoolean()) {
+      alive(WatchResult.alive("beat pushed", 0), 0, payload);
+    }
   }
 
   private static int rank(State state) {
@@ -179,7 +183,11 @@ final class LivenessReporter {
       return;
     }
     settleExit((seenBirth != 0 && seenBirth != birth) || seen.is(State.ALIVE));
-    if (exit != null || (!seen.is(State.ALIVE) && leaveWithPod())) {
+    if (isPodEnding.getAsBoolean()) {
+      isDraining = hasStarted() && rank(seen.state()) < rank(State.ABSENT);
+      leaveWithPod();
+      return;
+    } else if (exit != null) {
       return;
     }
     switch (seen.state()) {
@@ -335,7 +343,7 @@ final class LivenessReporter {
 
   /** True if the program has passed a check since it last started, and has not exited. */
   boolean hasStarted() {
-    return sender != null && exit == null;
+    return isDraining || (sender != null && exit == null);
   }
 
   /** True while the agent can observe the program's exit. */

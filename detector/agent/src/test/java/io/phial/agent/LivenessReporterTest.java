@@ -355,17 +355,20 @@ class LivenessReporterTest {
   }
 
   @Test
-  void shouldLeaveWhenAProgramDrainsOrOutlivesTheAgentInAnEndingPod() {
+  void shouldLeaveAsSoonAsItsPodEndsButStayReadyWhileItDrains() {
+    bothAlive(5);
+    drain();
     reporter.podEndsWhen(() -> true);
     bothAlive(5);
+    assertThat(drain()).containsExactly("1 beat ", "1 left ended with its pod, exit code unknown");
     port.next = WatchResult.silent("answers 503");
     reporter.look();
     bothAlive(5);
+    assertThat(reporter.hasStarted()).isTrue();
+    port.next = WatchResult.gone("exited");
+    reporter.look();
+    assertThat(reporter.hasStarted()).isFalse();
     reporter.stop();
-    assertThat(drain())
-        .filteredOn(line -> !line.contains("beat"))
-        .containsExactly(
-            "1 left ended with its pod, exit code unknown",
-            "2 left ended with its pod, exit code unknown");
+    assertThat(drain()).isEmpty();
   }
 }

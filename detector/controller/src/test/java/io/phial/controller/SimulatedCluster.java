@@ -296,6 +296,11 @@ final class SimulatedCluster {
             }
           });
     } else {
+      // The recording has the sidecar's goodbye at the end. It may come as soon as the pod ends.
+      if (pod.name.hashCode() % 2 == 0) {
+        pod.health = Health.LEFT;
+        sidecars.remove(pod.id());
+      }
       play(pod, "stop", 0);
     }
   }
