@@ -107,6 +107,9 @@ public final class Main {
       if ((hasWorked || isFailing) && nowNanos - beatAtNanos >= BEAT_NANOS) {
         nodes.beat(machine, isFailing ? Reconciler.line(trouble) : "");
         beatAtNanos = nowNanos;
+      } else if (!hasWorked && !trouble.isEmpty()) {
+        // Its patience runs only while it reaches the nodes, so it must find out whether it does.
+        nodes.deadPods();
       }
     } catch (IOException e) {
       // It may be the one that is cut off, and have a successor by the time that it is back.

@@ -26,8 +26,11 @@ class MainTest {
         "/",
         exchange -> {
           if (!isCutOff.get()) {
-            reports.add(exchange.getRequestURI().getQuery());
-            exchange.sendResponseHeaders(200, -1);
+            if (!exchange.getRequestMethod().equals("GET")) {
+              reports.add(exchange.getRequestURI().getQuery());
+            }
+            exchange.sendResponseHeaders(200, 2);
+            exchange.getResponseBody().write(new byte[] {'{', '}'});
           }
           exchange.close();
         });
@@ -44,12 +47,14 @@ class MainTest {
 
       seconds.set(600);
       main.beat(TROUBLE);
+      seconds.set(640);
+      main.beat(TROUBLE);
       isCutOff.set(false);
-      seconds.set(602);
+      seconds.set(650);
       main.beat(TROUBLE);
       assertThat(reports).isEmpty();
 
-      seconds.set(646);
+      seconds.set(686);
       main.beat(TROUBLE);
       assertThat(reports).singleElement().asString().contains(TROUBLE);
     } finally {
