@@ -56,9 +56,10 @@ final class HttpNodes implements Nodes {
    * lets another pod take its place.
    */
   void beat(String machine, String failure) throws IOException {
+    // If its machine is lost, a successor must be at work in this time to name that as the cause.
     Map<String, String> options =
         new TreeMap<>(
-            Map.of("interval", "10s", "grace", "50s", "machine", machine, "failure", failure));
+            Map.of("interval", "10s", "grace", "80s", "machine", machine, "failure", failure));
     options.values().removeIf(String::isEmpty);
     send(failure.isEmpty() ? "PUT" : "DELETE", "clients/" + Reconciler.ID + "/beat", options, "");
   }
