@@ -225,7 +225,8 @@ final class ServiceRules {
     options.put("failing", (fault.isEmpty() || failing == 0) ? "" : Long.toString(failing));
     options.put("critical", (isDown || !past.ofGroup.fault.isEmpty()) ? "true" : "");
     options.put("machine", machine);
-    options.put("ready", readyForEjection(all, namesakes, cluster));
+    options.put(
+        "ready", first(readyForEjection(all, namesakes, cluster), hasSidecars ? "" + ready : ""));
     long waitMillis = replaceMillis(services.get(0), ready, min, wanted);
     options.put("replace-within", DurationText.exact((waitMillis / 1_000) * Nanos.SECOND));
     options.values().removeIf(String::isEmpty);

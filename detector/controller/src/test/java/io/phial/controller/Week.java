@@ -166,6 +166,7 @@ final class Week implements Nodes {
                     number(options, "failing"),
                     options.containsKey("critical"),
                     options.getOrDefault("machine", ""),
+                    options.containsKey("live") ? -1 : number(options, "ready"),
                     BeatLine.millis(options.getOrDefault("replace-within", "2m")));
             groups.add(
                 new Survey.Group(

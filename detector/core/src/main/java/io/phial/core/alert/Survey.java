@@ -154,6 +154,7 @@ public record Survey(
    * @param failing how many members the fault is about
    * @param isCritical whether the fault keeps it below its minimum, for long or again and again
    * @param machine the lost machine because of which it lacks members, or empty
+   * @param ready how many members Kubernetes calls ready, if their sidecars are counted; else -1
    * @param replaceMillis how long it may take to replace members that have left in order
    */
   public record Managed(
@@ -162,6 +163,7 @@ public record Survey(
       int failing,
       boolean isCritical,
       String machine,
+      int ready,
       long replaceMillis) {}
 
   /** Returns the state of the cluster, with the failed runs that no alert has yet. */
@@ -286,6 +288,12 @@ public record Survey(
       Health controller = clients.watched().get(managed.controller);
       waitMillis =
           controller != null && controller.isFailing() ? NEVER_MILLIS : managed.replaceMillis;
+      if (managed.ready >= group.min) {
+        String state =
+            "not watched: it has its minimum of ready pods, but their sidecars do not report";
+        return condition(group, state, failing, patienceMillis(group, waitMillis))
+            .with(Impact.WARNING);
+      }
     }
     return condition(group, "is below its minimum", failing, patienceMillis(group, waitMillis))
         .with(impact(false, group, failing));

@@ -199,7 +199,7 @@ class FromBeatToChatTest {
   private void manage(String fault, String... members) {
     start(members);
     minimums.put("shop/web", 1);
-    managed.put("shop/web", new Survey.Managed("controller", fault, 1, false, "", 120_000));
+    managed.put("shop/web", new Survey.Managed("controller", fault, 1, false, "", -1, 120_000));
   }
 
   @Test
@@ -261,7 +261,7 @@ class FromBeatToChatTest {
         new AlertTable.Condition("dark", Alert.Kind.MACHINE, "_machines/m", 1, "is dark", hit, 0);
     machines = List.of(dark.with(AlertTable.Impact.WARNING));
     pass(60);
-    managed.put("shop/web", new Survey.Managed("controller", "", 0, false, "m", 120_000));
+    managed.put("shop/web", new Survey.Managed("controller", "", 0, false, "m", -1, 120_000));
     pass(600);
     assertThat(news()).containsExactly("OPENED dark");
     assertThat(last().isWarning()).isTrue();
@@ -279,11 +279,23 @@ class FromBeatToChatTest {
   }
 
   @Test
+  void shouldOnlyWarnOfReadyPodsWhoseSidecarsDoNotReport() {
+    minimums.put("shop/web", 1);
+    managed.put("shop/web", new Survey.Managed("c", "", 0, false, "", 1, 120_000));
+    pass(300);
+    assertThat(news()).containsExactly("OPENED group:shop/web");
+    assertThat(last()).matches(Alert::isWarning).matches(it -> it.reason().contains("sidecars"));
+    managed.put("shop/web", new Survey.Managed("c", "", 0, false, "", 0, 120_000));
+    pass(180);
+    assertThat(last().isWarning()).isFalse();
+  }
+
+  @Test
   void shouldLetALostMachineSpeakForTheNodeThatItRan() {
     nodes = List.of(deadNode("evidence: silence"));
     pass(60);
     minimums.put(PodIds.LOST_NODES + "n2", 1);
-    managed.put(PodIds.LOST_NODES + "n2", new Survey.Managed("c", "", 0, false, "m", 120_000));
+    managed.put(PodIds.LOST_NODES + "n2", new Survey.Managed("c", "", 0, false, "m", -1, 120_000));
     pass(600);
     assertThat(news()).containsExactly("OPENED lost:m");
     assertThat(last().members()).map(Alert.Member::id).containsExactly("n2");
@@ -318,7 +330,7 @@ class FromBeatToChatTest {
   @Test
   void shouldLetNoGroupHideTheClientsOfOthersBehindAMachine() {
     manage("", "shop/web/a", "bank/db@m");
-    managed.put("shop/web", new Survey.Managed("controller", "", 0, false, "m", 120_000));
+    managed.put("shop/web", new Survey.Managed("controller", "", 0, false, "m", -1, 120_000));
     pass(60);
     fail("bank/db@m", "crashed");
     pass(40);

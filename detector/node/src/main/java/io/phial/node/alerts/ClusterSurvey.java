@@ -262,6 +262,7 @@ public final class ClusterSurvey {
             own.failing(),
             own.isCritical(),
             own.machine(),
+            own.live() < 0 ? own.ready() : -1,
             own.replaceWithin().toMillis());
   }
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param failing how many members the fault is about
  * @param isCritical whether the fault keeps a group below its minimum, for long or again and again
  * @param machine the lost machine because of which a group lacks members, or empty
- * @param ready how many members get traffic, if they may be ejected; otherwise -1
+ * @param ready how many members get traffic, if they have sidecars; otherwise -1
  * @param replaceWithin how long it may take to replace members that have left in order
  * @param cursor the controller's own note of how far it has reported a job's runs; may be empty
  */
