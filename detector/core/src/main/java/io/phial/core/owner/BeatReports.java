@@ -222,7 +222,14 @@ final class BeatReports extends ReportRules {
         && (senders.holder(row) != null || known.transport() == Transport.UDP)
         && sameGrace
         && sameInterval
+        && isSameOrUnsaid(spec.machine(), known.machine())
+        && isSameOrUnsaid(spec.zone(), known.zone())
+        && isSameOrUnsaid(spec.address(), known.address())
         && profiles.of(spec.profile()).equals(profiles.of(known.profile()))
         && spec.incarnation() <= known.incarnation();
+  }
+
+  private static boolean isSameOrUnsaid(String declared, String known) {
+    return declared.isEmpty() || declared.equals(known);
   }
 }

@@ -235,4 +235,22 @@ class KindsTest {
     assertThat(f.lastEvent().change().reason()).isEqualTo("run failed: 404");
     assertThat(f.n1.snapshot().spec().intervalNanos()).isEqualTo(SCHEDULE.intervalNanos());
   }
+
+  @Test
+  void shouldFollowAClientThatBeatsFromAnotherPlace() {
+    ClientSpec first =
+        ClusterFixture.udp(0).withMachine("m1").withZone("a").withAddress("10.0.0.1:80");
+    for (ClientSpec next :
+        List.of(
+            first,
+            first.withMachine("m2"),
+            first.withMachine("m2").withZone("b"),
+            first.withMachine("m2").withZone("b").withAddress("10.0.0.2:80"))) {
+      f.everySecond(
+          2, () -> f.n2.request(new Report.DeclaredBeat(next, Caller.UNKNOWN, "http", NOTHING, 0)));
+      assertThat(f.owner().snapshot().spec())
+          .extracting(ClientSpec::machine, ClientSpec::zone, ClientSpec::address)
+          .containsExactly(next.machine(), next.zone(), next.address());
+    }
+  }
 }
