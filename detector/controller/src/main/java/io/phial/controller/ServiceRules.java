@@ -177,7 +177,7 @@ final class ServiceRules {
     List<Pod> all = new ArrayList<>();
     List<Pod> own = new ArrayList<>();
     for (Service service : services) {
-      Census census = count(service, cluster, machineBefore, nowMillis);
+      Census census = count(service, cluster, stored.getOrDefault("machine", ""), nowMillis);
       all.addAll(census.pods);
       own.addAll(census.own);
       wanted += census.replicas;
@@ -190,6 +190,7 @@ final class ServiceRules {
       coming += coming(service, census, cluster, nowMillis);
       String late = (cluster.isSettled() || stored.containsKey("fault")) ? census.late : "";
       isLate |= !late.isEmpty();
+      machineBefore = census.late.isEmpty() ? machineBefore : "";
       fault = first(fault, first(census.crash, late));
       fault = first(fault, stored.containsKey("fault") ? furtherCrash(census, nowMillis) : "");
       machine = first(machine, census.machine);

@@ -147,6 +147,21 @@ class ReconcilerTest implements Nodes {
   }
 
   @Test
+  void shouldNotBlameAMachineThatIsBackForPodsThatFailSoonAfterAStart() throws IOException {
+    deployment(WATCH, 1);
+    pod("a", READY);
+    isMachineReady = false;
+    machineMillis = nowMillis + 1;
+    pass(600);
+    assertThat(web()).containsEntry("machine", "m");
+    isMachineReady = true;
+    isSettled = false;
+    pod("a", "containerStatuses: [{name: app, state: {running: {}}}]");
+    pass(130);
+    assertThat(web()).doesNotContainKey("machine");
+  }
+
+  @Test
   void shouldTellOfPodsThatAreNeverCreated() throws IOException {
     deployment(WATCH, 2);
     pod("a", READY);

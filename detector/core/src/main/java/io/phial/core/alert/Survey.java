@@ -197,9 +197,11 @@ public record Survey(
       } else if (isShort) {
         conditions.add(shortage(group, failing, clients));
       } else if (managed != null && (!managed.machine.isEmpty() || failing.hung() > 0)) {
-        // Kubernetes needs almost a minute to say that a machine is lost.
+        // Members that are silent on one machine may have been lost with it.
+        long waitMillis =
+            Math.max(UNCERTAIN_MILLIS, failing.machine().isEmpty() ? 0 : machineWatch.millis);
         conditions.add(
-            condition(group, "lacks a member", failing, UNCERTAIN_MILLIS)
+            condition(group, "lacks a member", failing, waitMillis)
                 .with(impact(true, group, failing)));
       }
     }

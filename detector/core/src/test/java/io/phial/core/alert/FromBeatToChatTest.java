@@ -279,6 +279,17 @@ class FromBeatToChatTest {
   }
 
   @Test
+  void shouldWaitForTheLossOfAMachineOnWhichASpareMemberIsSilent() {
+    manage("", "shop/web/a@m", "shop/web/b");
+    pass(30);
+    beating.retainAll(Set.of("shop/web/b"));
+    pass(100);
+    managed.put("shop/web", new Survey.Managed("controller", "", 0, false, "m", -1, 120_000));
+    pass(100);
+    assertThat(news()).containsExactly("OPENED lost:m");
+  }
+
+  @Test
   void shouldOnlyWarnOfReadyPodsWhoseSidecarsDoNotReport() {
     minimums.put("shop/web", 1);
     managed.put("shop/web", new Survey.Managed("c", "", 0, false, "", 1, 120_000));
