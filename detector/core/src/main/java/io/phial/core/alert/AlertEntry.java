@@ -52,6 +52,9 @@ final class AlertEntry {
   boolean mayFold;
   boolean isRepeated;
 
+  /** Whether the controller has said that its machine is lost. */
+  boolean isKnownLost;
+
   /**
    * What the history has said while it was hidden, or 0. Its patience counts from its own estimate.
    */

@@ -554,6 +554,7 @@ public final class AlertTable {
                         ? "is lost: workloads lack the pods that it ran"
                         : "seems lost: the pods of several workloads on it have fallen silent");
           }
+          machine.isKnownLost = isKnown;
           machine.isFound = true;
           machine.isFailing = true;
           if (machine.isHidden()) {
@@ -599,9 +600,20 @@ public final class AlertTable {
       return;
     } else if (entry.kind.isAboutClients() && !(entry.isExplained && entry.clients.isEmpty())) {
       entry.dueAtMillis = Math.min(entry.dueAtMillis, nowMillis);
-    } else if (!entry.isFound && !isUncounted) {
+    } else if (!entry.isFound && !isUncounted && !isMasked(entry)) {
       remove(entry);
     }
+  }
+
+  /**
+   * A group blames no lost machine while a member hangs elsewhere. That must not renew its wait.
+   */
+  private boolean isMasked(AlertEntry machine) {
+    return machine.isKnownLost
+        && entries.values().stream()
+            .filter(group -> group.impact.hung > 0)
+            .anyMatch(
+                group -> machine.members.stream().anyMatch(it -> it.id().equals(group.subject)));
   }
 
   /** Bounds the closed alerts about clients. Any other has a source that bounds it. */
