@@ -68,7 +68,13 @@ class MessageCodecTest {
     List<Message> all = new ArrayList<>();
     REPORTS.forEach(report -> all.add(new Delivery("n1", 1, report, -2, 3)));
     Stream.of(Status.values()).forEach(status -> all.add(new Message.Answer(1, status)));
-    all.add(new Delivery("n1", 1, Report.Goodbye.retire("a"), -2, 3));
+    all.add(
+        new Delivery(
+            "n1",
+            1,
+            new Report.Goodbye(new Sender.Named("a"), "an operator retired it", true),
+            -2,
+            3));
     all.add(new Message.Answer(1, new Reply.Refused(Reply.Refused.Cause.KIND, "job", 0)));
     all.add(new Message.Answer(Long.MAX_VALUE, new Reply.Refused("busy", 500)));
     all.add(new Message.Notice(DATAGRAM, new Reply.Applied(-1, 4_000)));
