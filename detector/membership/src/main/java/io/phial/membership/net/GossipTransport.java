@@ -1,6 +1,10 @@
 package io.phial.membership.net;
 
+import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.socket.DatagramChannel;
+import io.netty.channel.socket.DatagramPacket;
 import io.netty.util.NetUtil;
 import io.phial.Endpoint;
 import io.phial.common.MalformedFrameException;
@@ -15,8 +19,10 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.logging.Logger;
 import io.vertx.core.internal.logging.LoggerFactory;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -36,6 +42,8 @@ final class GossipTransport {
 
   /** Budget of membership traffic; heartbeats are never held back. */
   private static final int BYTES_PER_SECOND_MAX = 262_144;
+
+  private static final int SOCKET_BUFFER_BYTES = 1 << 20;
 
   /** Minimum time between refusal replies, to limit the cost of a flood. */
   private static final long REFUSAL_NANOS = 20_000_000L;
@@ -69,7 +77,7 @@ final class GossipTransport {
 
   private final ByteBuffer out = ByteBuffer.allocate(FrameCodec.DATAGRAM_BYTES_MAX);
 
-  private @Nullable GossipSocket port;
+  private @Nullable Datagrams port;
   private boolean stopped;
   private long refusedNanos = System.nanoTime() - REFUSAL_NANOS;
 
@@ -100,9 +108,12 @@ final class GossipTransport {
 
   /** Opens the datagram socket and the server on the same port number. */
   Future<Void> start(Endpoint bind) {
-    return GossipSocket.open(context, address(bind), this::onDatagram)
+    ContextInternal internal = (ContextInternal) context;
+    var opened = new Datagrams(internal.owner().transport().datagramChannelFactory().newChannel());
+    return opened
+        .bind(internal.nettyEventLoop(), address(bind), internal.promise())
         .compose(
-            opened -> {
+            bound -> {
               port = opened;
               return streams.start(bind).onFailure(e -> opened.close());
             })
@@ -120,7 +131,7 @@ final class GossipTransport {
 
   /** Sends a datagram. Throws if the frame is too large, which is a bug in the caller. */
   void send(Endpoint to, Frame frame) {
-    GossipSocket open = port;
+    Datagrams open = port;
     if (open == null || stopped) {
       return;
     }
@@ -132,14 +143,7 @@ final class GossipTransport {
       return;
     }
     counts.datagramOut(length);
-    write(open, Arrays.copyOf(out.array(), length), to);
-  }
-
-  private static void write(GossipSocket open, byte[] datagram, Endpoint to) {
-    InetSocketAddress address = address(to);
-    if (!address.isUnresolved()) {
-      open.send(datagram, address);
-    }
+    open.send(Arrays.copyOf(out.array(), length), to);
   }
 
   // Never resolves host names, which would block the event loop.
@@ -205,10 +209,10 @@ final class GossipTransport {
       return;
     }
     listener.onRefused(to, reason, false);
-    GossipSocket open = port;
+    Datagrams open = port;
     if (open != null && now - refusedNanos >= REFUSAL_NANOS) {
       refusedNanos = now;
-      write(open, refusal, to);
+      open.send(refusal, to);
     }
   }
 
@@ -218,6 +222,35 @@ final class GossipTransport {
       listener.onFrame(from, frame);
     } catch (RuntimeException e) {
       LOG.error("failed to handle a frame from " + from + "; dropped", e);
+    }
+  }
+
+  private final class Datagrams extends NettyDatagramSocket {
+    Datagrams(DatagramChannel channel) {
+      // One byte over the limit, to detect oversized datagrams.
+      super(channel, FrameCodec.DATAGRAM_BYTES_MAX + 1, SOCKET_BUFFER_BYTES, SOCKET_BUFFER_BYTES);
+    }
+
+    /** Sends a datagram, or drops it as the network might. */
+    void send(byte[] data, Endpoint to) {
+      InetSocketAddress address = address(to);
+      if (!address.isUnresolved() && channel.isWritable()) {
+        var unused = channel.writeAndFlush(packet(data, address));
+      }
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext unused, DatagramPacket packet) {
+      byte[] data = ByteBufUtil.getBytes(packet.content());
+      ((ContextInternal) context).dispatch(() -> onDatagram(packet.sender(), data));
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext unused, Throwable cause) {
+      // An IOException comes from a send to an unreachable address, which is like a lost packet.
+      if (!(cause instanceof IOException)) {
+        LOG.error("failed to handle a gossip datagram; dropped", cause);
+      }
     }
   }
 }

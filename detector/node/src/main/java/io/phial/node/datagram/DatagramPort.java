@@ -14,12 +14,6 @@ import java.net.InetSocketAddress;
  * size, so this one bypasses it. Call methods on the event loop unless noted otherwise.
  */
 public interface DatagramPort {
-  /**
-   * How many datagrams to read before yielding the event loop. Other work may then take 100 ms, so
-   * a backlog of beats must not need several turns.
-   */
-  int TURN = 1_024;
-
   /** Callbacks for the socket, run on the event loop. */
   interface Receiver {
     /**

@@ -1,5 +1,7 @@
 package io.phial.node.datagram;
 
+import static io.phial.membership.net.NettyDatagramSocket.READS_PER_TURN;
+
 import io.netty.channel.ChannelException;
 import io.netty.channel.IoEvent;
 import io.netty.channel.IoEventLoop;
@@ -171,7 +173,7 @@ final class NativeDatagramPort implements DatagramPort {
           receiver.onDatagram(this, data, length);
         }
         total += Math.max(0, count);
-      } while (count == BATCH && total < TURN);
+      } while (count == BATCH && total < READS_PER_TURN);
       int error = count < 0 ? SocketCalls.lastError() : SocketCalls.AGAIN;
       if (error != SocketCalls.AGAIN) {
         receiver.onError(new IOException("recvmmsg: errno " + error));
@@ -209,7 +211,7 @@ final class NativeDatagramPort implements DatagramPort {
     }
     if (busy) {
       // If there is a backlog, yield to other work and then continue without a pause.
-      long nanos = total < TURN ? restNanos : 1;
+      long nanos = total < READS_PER_TURN ? restNanos : 1;
       lookNanos = now + nanos;
       var unused = loop.schedule(this::read, nanos, TimeUnit.NANOSECONDS);
     }

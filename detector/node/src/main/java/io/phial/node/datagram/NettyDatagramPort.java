@@ -1,39 +1,35 @@
 package io.phial.node.datagram;
 
-import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
-import io.netty.channel.FixedRecvByteBufAllocator;
-import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollDatagramChannel;
 import io.netty.channel.socket.DatagramChannel;
 import io.netty.channel.socket.DatagramPacket;
 import io.netty.channel.socket.nio.NioDatagramChannel;
 import io.netty.channel.unix.UnixChannel;
+import io.phial.membership.net.NettyDatagramSocket;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 
 /** A socket based on Netty channels, for machines without {@link SocketCalls}. */
-final class NettyDatagramPort extends ChannelInboundHandlerAdapter implements DatagramPort {
+final class NettyDatagramPort extends NettyDatagramSocket implements DatagramPort {
   private static final int BATCH = 64;
   private static final InetSocketAddress NOBODY = new InetSocketAddress(0);
 
   private final Receiver receiver;
   private final byte[] scratch;
-  private final DatagramChannel channel;
   private InetSocketAddress sender = NOBODY;
   private boolean reading;
 
-  private NettyDatagramPort(Receiver receiver, DatagramChannel channel, int datagramBytesMax) {
+  private NettyDatagramPort(
+      Receiver receiver, DatagramChannel channel, int readBytesMax, PortOptions options) {
+    super(channel, readBytesMax, options.receiveBufferBytes(), options.unsentBytesMax());
     this.receiver = receiver;
-    this.scratch = new byte[datagramBytesMax];
-    this.channel = channel;
+    this.scratch = new byte[options.datagramBytesMax()];
   }
 
   /**
@@ -45,36 +41,13 @@ final class NettyDatagramPort extends ChannelInboundHandlerAdapter implements Da
       EventLoop loop, boolean epoll, PortOptions options, Receiver receiver) {
     DatagramChannel channel = epoll ? new EpollDatagramChannel() : new NioDatagramChannel();
     int bytesMax = options.datagramBytesMax();
-    FixedRecvByteBufAllocator buffers =
-        new FixedRecvByteBufAllocator(epoll ? BATCH * bytesMax : bytesMax);
-    // Counted in datagrams, not in calls.
-    buffers.maxMessagesPerRead(TURN);
-    channel.config().setRecvByteBufAllocator(buffers);
-    channel.config().setOption(ChannelOption.SO_RCVBUF, options.receiveBufferBytes());
+    var port =
+        new NettyDatagramPort(receiver, channel, epoll ? BATCH * bytesMax : bytesMax, options);
     if (epoll) {
       channel.config().setOption(EpollChannelOption.SO_REUSEPORT, options.shared());
       channel.config().setOption(EpollChannelOption.MAX_DATAGRAM_PAYLOAD_SIZE, bytesMax);
     }
-    int unsentBytesMax = options.unsentBytesMax();
-    channel
-        .config()
-        .setWriteBufferWaterMark(new WriteBufferWaterMark(unsentBytesMax / 2, unsentBytesMax));
-    NettyDatagramPort port = new NettyDatagramPort(receiver, channel, bytesMax);
-    Promise<DatagramPort> opened = Promise.promise();
-    new Bootstrap()
-        .group(loop)
-        .channelFactory(() -> channel)
-        .handler(port)
-        .bind(options.address())
-        .addListener(
-            bound -> {
-              if (bound.isSuccess()) {
-                opened.complete(port);
-              } else {
-                opened.fail(bound.cause());
-              }
-            });
-    return opened.future();
+    return port.bind(loop, options.address(), Promise.promise()).map(port);
   }
 
   @Override
@@ -112,8 +85,7 @@ final class NettyDatagramPort extends ChannelInboundHandlerAdapter implements Da
       receiver.onUnsent(1);
       return;
     }
-    ByteBuf bytes = channel.alloc().directBuffer(data.length).writeBytes(data);
-    DatagramPacket packet = new DatagramPacket(bytes, to);
+    DatagramPacket packet = packet(data, to);
     // Failures go to exceptionCaught, which avoids allocating a promise per reply.
     var unused =
         reading
@@ -127,25 +99,13 @@ final class NettyDatagramPort extends ChannelInboundHandlerAdapter implements Da
   }
 
   @Override
-  public Future<Void> close() {
-    Promise<Void> closed = Promise.promise();
-    channel.close().addListener(done -> closed.complete());
-    return closed.future();
-  }
-
-  @Override
-  public void channelRead(ChannelHandlerContext context, Object message) {
-    DatagramPacket packet = (DatagramPacket) message;
-    try {
-      reading = true;
-      sender = packet.sender();
-      ByteBuf content = packet.content();
-      int length = Math.min(content.readableBytes(), scratch.length);
-      content.readBytes(scratch, 0, length);
-      receiver.onDatagram(this, scratch, length);
-    } finally {
-      packet.release();
-    }
+  protected void channelRead0(ChannelHandlerContext context, DatagramPacket packet) {
+    reading = true;
+    sender = packet.sender();
+    ByteBuf content = packet.content();
+    int length = Math.min(content.readableBytes(), scratch.length);
+    content.readBytes(scratch, 0, length);
+    receiver.onDatagram(this, scratch, length);
   }
 
   @Override
