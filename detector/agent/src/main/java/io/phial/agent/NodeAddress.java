@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The addresses of a node, or of all nodes behind a DNS name, as the SDK takes them.
@@ -22,12 +23,6 @@ record NodeAddress(String beats, String api) {
   private static final int NODES_MAX = 64;
   private static final Pattern FORM =
       Pattern.compile("(\\[[0-9A-Fa-f:.]+]|[A-Za-z0-9._-]{1,253})(?::(\\d{1,5})(?::(\\d{1,5}))?)?");
-
-  NodeAddress(String host, int tcpPort, int httpPort, boolean tls) {
-    this(
-        (tls ? TLS : "") + new Endpoint(host, tcpPort),
-        (tls ? "https://" : "") + new Endpoint(host, httpPort));
-  }
 
   @Override
   public String toString() {
@@ -55,13 +50,9 @@ record NodeAddress(String beats, String api) {
       if (!form.matches() || (tls && (form.group(3) == null || !part.contains(TLS)))) {
         throw new IllegalArgumentException("malformed node address");
       }
-      String host = form.group(1);
-      found.add(
-          new NodeAddress(
-              host.startsWith("[") ? host.substring(1, host.length() - 1) : host,
-              port(form.group(2), TCP_PORT_DEFAULT),
-              port(form.group(3), HTTP_PORT_DEFAULT),
-              tls));
+      Endpoint beats = endpoint(form.group(1), form.group(2), TCP_PORT_DEFAULT);
+      Endpoint api = endpoint(form.group(1), form.group(3), HTTP_PORT_DEFAULT);
+      found.add(new NodeAddress((tls ? TLS : "") + beats, (tls ? "https://" : "") + api));
     }
     if (found.size() > NODES_MAX) {
       throw new IllegalArgumentException("too many nodes");
@@ -69,11 +60,7 @@ record NodeAddress(String beats, String api) {
     return List.copyOf(found);
   }
 
-  private static int port(@org.jspecify.annotations.Nullable String text, int whenAbsent) {
-    int port = text == null ? whenAbsent : Integer.parseInt(text);
-    if (port < 1 || port > 65535) {
-      throw new IllegalArgumentException("port out of bounds");
-    }
-    return port;
+  private static Endpoint endpoint(String host, @Nullable String port, int whenAbsent) {
+    return Endpoint.parse(host + ":" + (port == null ? String.valueOf(whenAbsent) : port));
   }
 }

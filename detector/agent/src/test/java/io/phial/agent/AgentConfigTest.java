@@ -47,9 +47,9 @@ class AgentConfigTest {
                 "500ms"));
     assertThat(config.nodes())
         .containsExactly(
-            new NodeAddress("a", 7070, 8080, false),
-            new NodeAddress("b", 1, 8080, false),
-            new NodeAddress("::1", 2, 3, false));
+            new NodeAddress("a:7070", "a:8080"),
+            new NodeAddress("b:1", "b:8080"),
+            new NodeAddress("[::1]:2", "[::1]:3"));
     assertThat(config.id()).isEqualTo("shop/orders/orders-7");
     assertThat(config.httpPort()).isEqualTo(8080);
     assertThat(config.httpPath()).isEqualTo("/healthz");
