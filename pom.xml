@@ -862,6 +862,7 @@
                 <exclude>io/phial/client/FailedChecks.java</exclude>
                 <exclude>io/phial/client/access/AccessProblems.java</exclude>
                 <exclude>io/phial/client/access/Credentials.java</exclude>
+                <exclude>io/phial/client/access/Daemons.java</exclude>
                 <exclude>io/phial/client/access/NodeApi.java</exclude>
                 <exclude>io/phial/client/access/NodeList.java</exclude>
                 <exclude>io/phial/client/access/TlsContexts.java</exclude>
@@ -931,6 +932,7 @@
                   <exclude>io.phial.client.FailedChecks</exclude>
                   <exclude>io.phial.client.access.AccessProblems</exclude>
                   <exclude>io.phial.client.access.Credentials</exclude>
+                  <exclude>io.phial.client.access.Daemons</exclude>
                   <exclude>io.phial.client.access.NodeApi</exclude>
                   <exclude>io.phial.client.access.NodeList</exclude>
                   <exclude>io.phial.client.access.TlsContexts</exclude>

@@ -6,6 +6,7 @@ import io.phial.client.ConnectionStatus;
 import io.phial.client.ConnectionStatusListener;
 import io.phial.client.FailedChecks;
 import io.phial.client.Phial;
+import io.phial.client.access.Daemons;
 import io.phial.client.watch.PhialWatcher;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.FailedCheck;
@@ -170,8 +171,7 @@ final class Agent implements AutoCloseable {
   }
 
   private static ScheduledThreadPoolExecutor loop(String name) {
-    ScheduledThreadPoolExecutor executor =
-        new ScheduledThreadPoolExecutor(1, EmbeddedHttpServer.daemons(name));
+    ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, Daemons.named(name));
     executor.setRemoveOnCancelPolicy(true);
     executor.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
     return executor;

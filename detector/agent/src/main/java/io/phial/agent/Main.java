@@ -1,6 +1,7 @@
 package io.phial.agent;
 
 import io.phial.client.NameCache;
+import io.phial.client.access.Daemons;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -42,7 +43,7 @@ public final class Main {
           }
           Runtime.getRuntime().halt(FAILED);
         };
-    EmbeddedHttpServer.daemons("phial-agent-parent").newThread(watch).start();
+    Daemons.start("phial-agent-parent", watch);
   }
 
   static int run(

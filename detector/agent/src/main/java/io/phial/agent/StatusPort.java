@@ -2,6 +2,7 @@ package io.phial.agent;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.phial.client.access.Daemons;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -49,7 +50,7 @@ final class StatusPort implements AutoCloseable {
   }
 
   void start() {
-    EmbeddedHttpServer.daemons("phial-agent-health").newThread(this::serve).start();
+    Daemons.start("phial-agent-health", this::serve);
   }
 
   int port() {

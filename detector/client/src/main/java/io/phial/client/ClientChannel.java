@@ -16,9 +16,10 @@ abstract class ClientChannel {
   private long timerNanos;
   private boolean timed;
 
-  ClientChannel(BeatLoop loop, ConnectionStatus initial) {
+  ClientChannel(BeatLoop loop, BeaterOptions options, ConnectionStatusListener listener) {
     this.loop = loop;
-    this.status = initial;
+    this.status =
+        new ConnectionStatusTracker(options.nodes(), listener).status(options.intervalNanos());
   }
 
   /** The state machine. */

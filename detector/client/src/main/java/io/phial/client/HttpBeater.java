@@ -240,9 +240,7 @@ final class HttpBeater extends Beater {
         + (usage.profile().isEmpty() ? "" : "&profile=" + usage.profile())
         + (usage.zone().isEmpty() ? "" : "&zone=" + usage.zone())
         + (usage.machine().isEmpty() ? "" : "&machine=" + usage.machine())
-        + (usage.address().isEmpty()
-            ? ""
-            : "&address=" + URLEncoder.encode(usage.address(), StandardCharsets.UTF_8))
+        + (usage.address().isEmpty() ? "" : "&address=" + encoded(usage.address()))
         + (follows() ? "&mode=" + (isBackground ? "background" : "foreground") : "");
   }
 

@@ -38,9 +38,7 @@ final class HttpChannel extends ClientChannel {
       RandomGenerator random,
       NodeList nodes,
       Credentials credentials) {
-    super(
-        loop,
-        new ConnectionStatusTracker(options.nodes(), listener).status(options.intervalNanos()));
+    super(loop, options, listener);
     this.nodes = nodes;
     this.credentials = credentials;
     this.beater = new HttpBeater(options, listener, random, this::send);

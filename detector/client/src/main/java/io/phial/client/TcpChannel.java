@@ -37,9 +37,7 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
       ConnectionStatusListener listener,
       RandomGenerator random,
       ClientSecurity security) {
-    super(
-        loop,
-        new ConnectionStatusTracker(options.nodes(), listener).status(options.intervalNanos()));
+    super(loop, options, listener);
     this.nodes = options.nodes();
     this.security = security;
     this.beater = new TcpBeater(options, listener, random, this);

@@ -39,9 +39,7 @@ final class UdpChannel extends ClientChannel implements DrivenClient.Network {
       RandomGenerator random,
       SessionApi sessions,
       Source source) {
-    super(
-        loop,
-        new ConnectionStatusTracker(options.nodes(), listener).status(options.intervalNanos()));
+    super(loop, options, listener);
     this.source = source;
     this.sessions = sessions;
     this.beater = new UdpBeater(options, listener, random, this);

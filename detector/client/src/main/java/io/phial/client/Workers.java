@@ -1,9 +1,9 @@
 package io.phial.client;
 
+import io.phial.client.access.Daemons;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -20,10 +20,10 @@ final class Workers {
   static final Executor SESSIONS = pool("phial-sessions");
 
   /** A check may hang for ever and must not hold up another. Each client runs one at most. */
-  static final Executor CHECKS = Executors.newCachedThreadPool(daemons("phial-health"));
+  static final Executor CHECKS = Executors.newCachedThreadPool(Daemons.named("phial-health"));
 
   /** The same holds for the requests of a client that beats over HTTP. */
-  static final Executor REQUESTS = Executors.newCachedThreadPool(daemons("phial-requests"));
+  static final Executor REQUESTS = Executors.newCachedThreadPool(Daemons.named("phial-requests"));
 
   private Workers() {}
 
@@ -35,16 +35,8 @@ final class Workers {
             10,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(WAITING_MAX),
-            daemons(name));
+            Daemons.named(name));
     executor.allowCoreThreadTimeOut(true);
     return executor;
-  }
-
-  private static ThreadFactory daemons(String name) {
-    return task -> {
-      Thread thread = new Thread(task, name);
-      thread.setDaemon(true);
-      return thread;
-    };
   }
 }

@@ -1,13 +1,12 @@
 package io.phial.controller;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.phial.client.access.NodeApi.encoded;
 
 import io.phial.client.access.TlsContexts;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.PodIds;
 import java.io.IOException;
 import java.net.URI;
-import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -169,9 +168,5 @@ final class HttpNodes implements Nodes {
     } finally {
       pending.cancel(true);
     }
-  }
-
-  private static String encoded(String text) {
-    return URLEncoder.encode(text, UTF_8).replace("+", "%20");
   }
 }

@@ -2,6 +2,7 @@ package io.phial.spring;
 
 import io.phial.client.ConnectionStatusListener;
 import io.phial.client.Phial;
+import io.phial.client.access.Daemons;
 import io.phial.client.watch.PhialWatcher;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -31,7 +32,7 @@ final class Reporter {
   private final boolean isOnByDefault;
   private final SpringApplication application;
   private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(Reporter::daemon);
+      Executors.newSingleThreadScheduledExecutor(Daemons.named("phial-spring"));
   private final Set<String> failing = new HashSet<>();
   private volatile @Nullable Phial client;
   private @Nullable PhialWatcher watcher;
@@ -40,12 +41,6 @@ final class Reporter {
     this.environment = environment;
     this.isOnByDefault = isOnByDefault;
     this.application = application;
-  }
-
-  static Thread daemon(Runnable work) {
-    Thread daemon = new Thread(work, "phial-spring");
-    daemon.setDaemon(true);
-    return daemon;
   }
 
   void start(ApplicationContext context) {

@@ -93,7 +93,7 @@ final class SuppliedToken implements Credentials.TokenSource {
     if (users > 0 && !isRunning) {
       isRunning = true;
       firstCall = new CompletableFuture<Void>().completeOnTimeout(null, SLOW_MILLIS, MILLISECONDS);
-      start(this::renewWhileUsed);
+      Daemons.start("phial-token", this::renewWhileUsed);
     }
   }
 
@@ -172,7 +172,8 @@ final class SuppliedToken implements Credentials.TokenSource {
       throw new Unusable("hangs and ignores interrupts");
     }
     FutureTask<String> call = new FutureTask<>(supplier);
-    start(
+    Daemons.start(
+        "phial-token",
         () -> {
           call.run();
           calls.release();
@@ -201,11 +202,5 @@ final class SuppliedToken implements Credentials.TokenSource {
     } catch (IllegalArgumentException notBase64) {
       return Long.MAX_VALUE;
     }
-  }
-
-  private static void start(Runnable task) {
-    Thread thread = new Thread(task, "phial-token");
-    thread.setDaemon(true);
-    thread.start();
   }
 }

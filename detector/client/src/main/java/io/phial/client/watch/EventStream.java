@@ -79,7 +79,7 @@ final class EventStream {
     String text =
         prefixes.stream()
             .sorted()
-            .map(each -> "&prefix=" + NodeRequests.encoded(each))
+            .map(each -> "&prefix=" + NodeApi.encoded(each))
             .collect(joining());
     wantedFilter = prefixes.size() > PREFIXES_MAX || text.length() > FILTER_CHARS_MAX ? "" : text;
   }

@@ -1,7 +1,7 @@
 package io.phial.client.watch;
 
+import io.phial.client.access.Daemons;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -19,16 +19,8 @@ final class ListenerThread {
           0,
           TimeUnit.SECONDS,
           new LinkedBlockingQueue<>(),
-          daemons("phial-watcher-listeners"),
+          Daemons.named("phial-watcher-listeners"),
           new ThreadPoolExecutor.DiscardPolicy());
-
-  static ThreadFactory daemons(String name) {
-    return task -> {
-      Thread thread = new Thread(task, name);
-      thread.setDaemon(true);
-      return thread;
-    };
-  }
 
   void call(Runnable listener) {
     executor.execute(

@@ -1,5 +1,7 @@
 package io.phial.client.watch;
 
+import static io.phial.client.access.NodeApi.encoded;
+
 import io.phial.Verdict;
 import io.phial.client.access.AccessProblems;
 import io.phial.client.access.Credentials;
@@ -10,8 +12,6 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -89,10 +89,6 @@ final class NodeRequests {
             return new NodeJson.Listing(List.of(), 0, false, node.address());
           }
         });
-  }
-
-  static String encoded(String text) {
-    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
   <T> T atAnyNode(Request<T> request) throws IOException {

@@ -1,5 +1,7 @@
 package io.phial.node.cli;
 
+import static io.phial.client.access.NodeApi.encoded;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.phial.client.access.AccessProblems;
 import io.phial.client.access.Credentials;
@@ -11,8 +13,6 @@ import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import javax.net.ssl.HttpsURLConnection;
@@ -81,10 +81,6 @@ final class ApiOptions {
   /** Returns {@code &name=value}, or nothing for an absent or empty value. */
   static String parameter(String name, @Nullable Object value) {
     return value == null || value.equals("") ? "" : "&" + name + "=" + encoded(value.toString());
-  }
-
-  static String encoded(String text) {
-    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.phial.node.cli;
 
+import io.phial.client.access.NodeApi;
 import io.phial.node.config.ProbeSecrets;
 import java.io.IOException;
 import java.io.InputStream;
@@ -146,7 +147,7 @@ final class ExpectCommand extends QueryCommand {
       Fields answer = api.list(PATH, "expectations");
       output.print(answer, terminal -> table(answer, terminal));
     } else {
-      Fields answer = api.call("PUT", PATH + "/" + ApiOptions.encoded(id) + query(), secrets());
+      Fields answer = api.call("PUT", PATH + "/" + NodeApi.encoded(id) + query(), secrets());
       output.print(answer, terminal -> confirmation(answer));
     }
     return Main.OK;
@@ -184,8 +185,8 @@ final class ExpectCommand extends QueryCommand {
             + ApiOptions.parameter("max-run", runMax)
             + ApiOptions.parameter("post-only", isPostOnly)
             + (ofProbe.isEmpty() ? "" : ofProbe + "&first-call=true")
-            + (description == null ? "" : "&description=" + ApiOptions.encoded(description))
-            + (runbook == null ? "" : "&runbook=" + ApiOptions.encoded(runbook))
+            + (description == null ? "" : "&description=" + NodeApi.encoded(description))
+            + (runbook == null ? "" : "&runbook=" + NodeApi.encoded(runbook))
             + (isNewUrl ? "&new-url=true" : "");
     return query.replaceFirst("&", "?");
   }

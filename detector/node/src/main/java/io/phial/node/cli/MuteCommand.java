@@ -1,5 +1,6 @@
 package io.phial.node.cli;
 
+import io.phial.client.access.NodeApi;
 import java.io.IOException;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
@@ -41,7 +42,7 @@ final class MuteCommand extends QueryCommand {
     String query = ApiOptions.parameter("for", duration) + ApiOptions.parameter("reason", reason);
     String path =
         "/v1/mutes/"
-            + ApiOptions.encoded(id)
+            + NodeApi.encoded(id)
             + (query + ApiOptions.parameter("from", fromMillis())).replaceFirst("&", "?");
     String name = Terminal.escape(id);
     require(

@@ -1,5 +1,6 @@
 package io.phial.node.cli;
 
+import io.phial.client.access.NodeApi;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -71,7 +72,7 @@ final class WatchCommand extends QueryCommand {
   private void read() throws IOException {
     String query =
         prefixes.stream()
-            .map(each -> "&prefix=" + ApiOptions.encoded(each))
+            .map(each -> "&prefix=" + NodeApi.encoded(each))
             .reduce(since, String::concat);
     InputStream body = api.stream("/v1/events" + query.replaceFirst("&", "?"), lastEventId);
     try (var lines = new BufferedReader(new InputStreamReader(body, StandardCharsets.UTF_8))) {
