@@ -206,7 +206,7 @@ public final class LineParser {
       sink.onPong();
     } else if (text.equals("BYE")) {
       ended = true;
-      sink.onGoodbye();
+      sink.onGoodbye("");
     } else if (text.equals("GONE") || text.startsWith("GONE ")) {
       endWithReason("GONE", text, sink, sink::onGone);
     } else if (text.startsWith("BYE ")) {

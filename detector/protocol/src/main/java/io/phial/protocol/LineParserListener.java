@@ -25,13 +25,8 @@ public interface LineParserListener {
   /** Handles {@code PING}. Reply with {@code PONG} and a newline. */
   void onPing();
 
-  /** Handles {@code BYE}, which ends the stream. */
-  void onGoodbye();
-
-  /** Handles {@code BYE} with a reason. By default, the reason is ignored. */
-  default void onGoodbye(String how) {
-    onGoodbye();
-  }
+  /** Handles {@code BYE}, which ends the stream. The reason may be empty. */
+  void onGoodbye(String reason);
 
   /**
    * Handles {@code GONE}, an agent's report that its program is gone. Ends the stream.

@@ -55,7 +55,7 @@ class LineParserTest {
     }
 
     @Override
-    public void onGoodbye() {
+    public void onGoodbye(String reason) {
       calls.add("bye");
     }
 

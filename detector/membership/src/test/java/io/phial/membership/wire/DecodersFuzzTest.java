@@ -179,7 +179,7 @@ class DecodersFuzzTest {
     public void onPing() {}
 
     @Override
-    public void onGoodbye() {}
+    public void onGoodbye(String reason) {}
 
     @Override
     public void onGone(String how) {}

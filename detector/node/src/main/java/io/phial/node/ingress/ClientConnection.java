@@ -25,6 +25,12 @@ public abstract class ClientConnection extends NettyConnection
   /** The payload of a plain beat. */
   protected static final byte[] NO_PAYLOAD = {};
 
+  /** When the timing wheel next calls {@link #onDue}. */
+  protected long dueNanos;
+
+  /** True once either side has started to close. Later messages are ignored. */
+  protected boolean ended;
+
   // Null before the client is declared and after its end is reported.
   private ReportSink.@Nullable Connection client;
   private long beatNanos;
@@ -167,6 +173,16 @@ public abstract class ClientConnection extends NettyConnection
   public static String text(Refused refusal) {
     int millis = refusal.retryAfterMillis();
     return refusal.reason() + (millis == 0 ? "" : ", retry after " + millis + " ms");
+  }
+
+  @Override
+  public final long dueNanos() {
+    return dueNanos;
+  }
+
+  @Override
+  public final boolean isOver() {
+    return ended;
   }
 
   @Override

@@ -53,12 +53,10 @@ final class MqttConnection extends AnsweringConnection {
   // When the last packet arrived. Initially, when the connection opened.
   private long heardNanos;
 
-  private long dueNanos;
   // True once the client is known to use the negotiated keep-alive.
   private boolean isPunctual;
   // True from a quiet announcement until the next beat.
   private boolean silent;
-  private boolean ended;
 
   MqttConnection(Channel channel, MqttIngress ingress, long nowNanos) {
     super(channel);
@@ -390,11 +388,6 @@ final class MqttConnection extends AnsweringConnection {
   }
 
   @Override
-  public long dueNanos() {
-    return dueNanos;
-  }
-
-  @Override
   public void onDue(long nowNanos) {
     SessionParameters known = terms;
     if (known == null) {
@@ -418,11 +411,6 @@ final class MqttConnection extends AnsweringConnection {
       counters().connectionsExpelled.increment();
       end(Disconnect.KEEP_ALIVE_TIMEOUT);
     }
-  }
-
-  @Override
-  public boolean isOver() {
-    return ended;
   }
 
   @Override

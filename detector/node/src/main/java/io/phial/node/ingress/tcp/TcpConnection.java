@@ -57,7 +57,6 @@ final class TcpConnection extends ClientConnection
   // The latest results in the current chunk.
   private @Nullable CheckResults results;
 
-  private boolean ended;
   // The client's capabilities.
   private boolean canPing;
   private boolean canMove;
@@ -68,7 +67,6 @@ final class TcpConnection extends ClientConnection
   private @Nullable Long movedNanos;
   private boolean isNodeLeaving;
   private long heardNanos;
-  private long dueNanos;
   private int tick;
 
   TcpConnection(Channel channel, TcpIngress ingress, long nowNanos) {
@@ -390,11 +388,6 @@ final class TcpConnection extends ClientConnection
   }
 
   @Override
-  public long dueNanos() {
-    return dueNanos;
-  }
-
-  @Override
   public void onDue(long nowNanos) {
     if (nowNanos - heardNanos >= idleNanosMax()) {
       counters().connectionsExpelled.increment();
@@ -419,11 +412,6 @@ final class TcpConnection extends ClientConnection
     boolean isSlow = spec != null && !DeclaredParameters.hasShortInterval(spec);
     return ingress.options().idleMillisMax() * 1_000_000L
         + (isSlow ? Objects.requireNonNull(spec).intervalNanos() : 0);
-  }
-
-  @Override
-  public boolean isOver() {
-    return ended;
   }
 
   /** Registers the connection under the identity of a line, which counts as a beat. */
@@ -467,11 +455,6 @@ final class TcpConnection extends ClientConnection
   @Override
   public void onPing() {
     say("PONG\n");
-  }
-
-  @Override
-  public void onGoodbye() {
-    onGoodbye("");
   }
 
   @Override

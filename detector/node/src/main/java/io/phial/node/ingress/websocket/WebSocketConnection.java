@@ -47,13 +47,10 @@ final class WebSocketConnection extends ClientConnection {
   private final WebSocketIngress ingress;
   private final Claim claim;
   private long intervalNanos;
-  private long dueNanos;
   private long heardNanos;
 
   // The end of the announced quiet period. In the past if there is none.
   private long silentNanos;
-  // True once either side has started to close. Later messages are ignored.
-  private boolean ended;
 
   /**
    * The parameters of a client's upgrade request.
@@ -248,11 +245,6 @@ final class WebSocketConnection extends ClientConnection {
   }
 
   @Override
-  public long dueNanos() {
-    return dueNanos;
-  }
-
-  @Override
   public void onDue(long nowNanos) {
     long interval = intervalNanos;
     if (isSilent(nowNanos)) {
@@ -268,11 +260,6 @@ final class WebSocketConnection extends ClientConnection {
     } else if (isWritable()) {
       write(new PingWebSocketFrame(Unpooled.EMPTY_BUFFER));
     }
-  }
-
-  @Override
-  public boolean isOver() {
-    return ended;
   }
 
   /** Changes the ping interval. The client follows automatically by replying. */
