@@ -4,10 +4,10 @@ import static io.phial.common.Bounds.check;
 
 import io.phial.common.MalformedFrameException;
 import io.phial.common.OptionalFields;
+import io.phial.common.WirePrimitives;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.NodeInfoCodec;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
@@ -15,9 +15,8 @@ import java.util.List;
  * Writes and reads a {@link View}: about 4.2 kB for 3 nodes.
  *
  * <p>Layout: version (1 byte), epoch (8), format level (1), number of nodes (2), the nodes, 4096
- * owners of one byte each, or two when there are more than 256 nodes, then {@link OptionalFields}.
- * This layout must hold at every format level, so that any node can find out the level. Stateless
- * and thread-safe.
+ * owners as varints, then {@link OptionalFields}. This layout must hold at every format level, so
+ * that any node can find out the level. Stateless and thread-safe.
  */
 public final class ViewCodec {
   /** Maximum size of an encoded view. */
@@ -48,11 +47,7 @@ public final class ViewCodec {
       if (owner < 0 || owner >= count) {
         throw new IllegalArgumentException("owner must be 0 to " + (count - 1) + ", was " + owner);
       }
-      if (count > 256) {
-        out.putShort(owner);
-      } else {
-        out.put((byte) owner);
-      }
+      WirePrimitives.writeNumber(owner, out);
     }
     return Arrays.copyOf(out.array(), out.position());
   }
@@ -78,39 +73,18 @@ public final class ViewCodec {
     if (epoch < 0 || formatLevel < 1 || count < 1 || count > Placement.NODES_MAX) {
       throw new MalformedFrameException("bad view header");
     }
-    List<NodeInfo> nodes = readNodes(in, count);
-    short[] owners = readOwners(in, count);
-    OptionalFields.read(in); // none is known yet
-    return new View(epoch, nodes, owners, formatLevel);
-  }
-
-  private static List<NodeInfo> readNodes(ByteBuffer in, int count) throws MalformedFrameException {
-    List<NodeInfo> nodes = new ArrayList<>();
-    String before = "";
+    NodeInfo[] nodes = new NodeInfo[count];
     for (int n = 0; n < count; n++) {
-      NodeInfo node = NodeInfoCodec.read(in);
-      if (node.id().compareTo(before) <= 0) {
+      nodes[n] = NodeInfoCodec.read(in);
+      if (n > 0 && nodes[n].id().compareTo(nodes[n - 1].id()) <= 0) {
         throw new MalformedFrameException("nodes are not sorted by id");
       }
-      before = node.id();
-      nodes.add(node);
-    }
-    return List.copyOf(nodes);
-  }
-
-  private static short[] readOwners(ByteBuffer in, int count) throws MalformedFrameException {
-    boolean wide = count > 256;
-    if (in.remaining() < Slots.COUNT * (wide ? 2 : 1)) {
-      throw new MalformedFrameException("bad number of owners");
     }
     short[] owners = new short[Slots.COUNT];
     for (int slot = 0; slot < Slots.COUNT; slot++) {
-      int owner = wide ? in.getShort() & 0xFFFF : in.get() & 0xFF;
-      if (owner >= count) {
-        throw new MalformedFrameException("owner is not a node");
-      }
-      owners[slot] = (short) owner;
+      owners[slot] = (short) WirePrimitives.readNumber(in, count - 1);
     }
-    return owners;
+    OptionalFields.read(in); // none is known yet
+    return new View(epoch, List.of(nodes), owners, formatLevel);
   }
 }

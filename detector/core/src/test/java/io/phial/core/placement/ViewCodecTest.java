@@ -45,6 +45,14 @@ final class ViewCodecTest {
             e -> assertThat(e.kind()).isEqualTo(MalformedFrameException.Kind.UNKNOWN));
   }
 
+  @Test
+  void shouldRefuseAnOwnerThatIsNoNode() {
+    byte[] bytes = ViewCodec.encode(Placement.compute(Nodes.alike(3), null));
+    bytes[bytes.length - 1] = 3;
+
+    assertThatThrownBy(() -> ViewCodec.decode(bytes)).isInstanceOf(MalformedFrameException.class);
+  }
+
   @Property(tries = 300)
   void shouldNeverFailOtherwise(@ForAll long seed) {
     Random random = new Random(seed);
