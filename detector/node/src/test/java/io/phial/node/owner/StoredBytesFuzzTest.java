@@ -8,12 +8,14 @@ import io.phial.core.placement.ViewCodec;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.ClientRecordCodec;
 import io.phial.core.saved.MalformedRecordException;
+import io.phial.core.saved.SavedChecks;
 import io.phial.core.saved.Timing;
 import io.phial.node.ClientEndpoints;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;
 import io.phial.node.api.ClientsQuery;
 import io.phial.node.api.Json;
+import io.phial.protocol.CheckResults;
 import io.phial.testkit.Fuzz;
 import io.vertx.core.buffer.Buffer;
 import java.util.List;
@@ -43,7 +45,7 @@ class StoredBytesFuzzTest {
           -1,
           0,
           ClientRecord.NO_LOG,
-          null,
+          new SavedChecks(CheckResults.none(1_000).after("503"), 5, 4, true, List.of(3L, 4L)),
           0);
 
   @Property(tries = 10_000)
