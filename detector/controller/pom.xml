@@ -29,7 +29,7 @@
     <dependency>
       <groupId>io.phial</groupId>
       <artifactId>phial-client</artifactId>
-      <!-- Only for TLS. The Kubernetes client brings a newer Jackson. -->
+      <!-- Only for TLS and URLs. The Kubernetes client brings a newer Jackson. -->
       <exclusions>
         <exclusion>
           <groupId>com.fasterxml.jackson.core</groupId>

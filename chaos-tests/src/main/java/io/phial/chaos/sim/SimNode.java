@@ -241,7 +241,7 @@ final class SimNode extends Network.Host implements GossipActions {
 
   /** Like SIGTERM: says goodbye and stops. */
   void leave() {
-    membership.leave(clock());
+    membership.leave();
     cluster.afterInput.accept(this);
     left = true;
     stop();

@@ -155,7 +155,7 @@ final class SimProcess {
             clients,
             meters);
     var profiles = new ClientProfiles(config, meters, random.split()::nextInt);
-    var issuer = new SessionIssuer(() -> SimOutputs.SECRET, true, false, 0, routing, profiles);
+    var issuer = new SessionIssuer(() -> SimOutputs.SECRET, true, 0, routing, profiles);
     udp = new UdpIngress(new UdpIngressOptions("", 0, 0, 0), issuer, routing, meters);
     DatagramHandler handler = udp.newHandler(loops.get(0));
     datagrams = new SimPort(this, handler);

@@ -52,12 +52,8 @@ final class PortWatch implements ProgramWatch {
    * @param path begins with a slash; null for a plain connection
    * @param refusedIsGone whether a refused connection, after good ones, means that the program is
    *     gone
+   * @param probe the probe of the pod whose way of calling the port to copy
    */
-  PortWatch(int port, @Nullable String path, Duration timeout, boolean refusedIsGone) {
-    this(port, path, timeout, refusedIsGone, PodProbe.NONE);
-  }
-
-  /** Creates a watch that calls the port as a probe of the pod does. */
   PortWatch(
       int port, @Nullable String path, Duration timeout, boolean refusedIsGone, PodProbe probe) {
     this.probe = probe;

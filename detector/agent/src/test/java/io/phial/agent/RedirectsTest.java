@@ -44,7 +44,9 @@ class RedirectsTest {
     server.start();
     try {
       WatchResult seen =
-          new PortWatch(server.getAddress().getPort(), path, Duration.ofSeconds(20), true).look();
+          new PortWatch(
+                  server.getAddress().getPort(), path, Duration.ofSeconds(20), true, PodProbe.NONE)
+              .look();
 
       assertThat(seen.state()).isEqualTo(state);
       assertThat(seen.detail()).endsWith(detail);

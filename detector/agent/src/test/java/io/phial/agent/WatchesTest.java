@@ -94,8 +94,8 @@ class WatchesTest {
         });
     server.start();
     int port = server.getAddress().getPort();
-    PortWatch http = new PortWatch(port, "/health", TIMEOUT, true);
-    PortWatch tcp = new PortWatch(port, null, TIMEOUT, false);
+    PortWatch http = new PortWatch(port, "/health", TIMEOUT, true, PodProbe.NONE);
+    PortWatch tcp = new PortWatch(port, null, TIMEOUT, false, PodProbe.NONE);
     assertThat(http.look()).isEqualTo(WatchResult.alive("port " + port + " answers 200", 0));
     assertThat(tcp.look().state()).isEqualTo(State.ALIVE);
     status[0] = 503;
@@ -109,8 +109,9 @@ class WatchesTest {
   @Test
   void shouldCallAPortSilentThatTakesConnectionsAndSaysNothing() throws IOException {
     try (ServerSocket hung = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
-      PortWatch http = new PortWatch(hung.getLocalPort(), "/", Duration.ofMillis(50), true);
-      PortWatch tcp = new PortWatch(hung.getLocalPort(), null, TIMEOUT, true);
+      PortWatch http =
+          new PortWatch(hung.getLocalPort(), "/", Duration.ofMillis(50), true, PodProbe.NONE);
+      PortWatch tcp = new PortWatch(hung.getLocalPort(), null, TIMEOUT, true, PodProbe.NONE);
       assertThat(http.look().state()).isEqualTo(State.SILENT);
       assertThat(tcp.look().state()).isEqualTo(State.ALIVE);
     }
@@ -119,7 +120,7 @@ class WatchesTest {
   @Test
   void shouldBeAbsentWhileNobodyListened() throws IOException {
     int port = freePort();
-    PortWatch watch = new PortWatch(port, null, TIMEOUT, true);
+    PortWatch watch = new PortWatch(port, null, TIMEOUT, true, PodProbe.NONE);
     assertThat(watch.look().state()).isEqualTo(State.ABSENT);
   }
 
@@ -155,7 +156,7 @@ class WatchesTest {
   @Timeout(60)
   void shouldCallAPortSilentThatClosesAtOnce() throws IOException {
     try (ServerSocket proxy = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
-      PortWatch watch = new PortWatch(proxy.getLocalPort(), null, TIMEOUT, true);
+      PortWatch watch = new PortWatch(proxy.getLocalPort(), null, TIMEOUT, true, PodProbe.NONE);
       WatchResult seen;
       int tries = 0;
       // On a slow machine, a close may come too late to count as immediate.

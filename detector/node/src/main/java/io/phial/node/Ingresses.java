@@ -4,7 +4,6 @@ import static io.phial.common.Nanos.SECOND;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Endpoint;
-import io.phial.common.Secret;
 import io.phial.node.api.ExpectationsApi;
 import io.phial.node.api.HttpApi;
 import io.phial.node.auth.Authenticator;
@@ -118,15 +117,8 @@ final class Ingresses {
             sink,
             profiles,
             meters);
-    Secret first = config.clients().secret();
     SessionIssuer sessions =
-        new SessionIssuer(
-            secrets,
-            authenticator.isOpen(),
-            first.isGenerated(),
-            config.clients().max(),
-            sink,
-            profiles);
+        new SessionIssuer(secrets, authenticator.isOpen(), config.clients().max(), sink, profiles);
     udp = new UdpIngress(udpOptions(), sessions, sink, meters);
     int payloadBytesMax = protocols.payloadBytesMax();
     http = new HttpIngress(vertx, sink, profiles, payloadBytesMax, meters);

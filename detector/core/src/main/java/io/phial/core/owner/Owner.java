@@ -553,12 +553,8 @@ public final class Owner {
    * second while the shard is empty.
    *
    * @param lagNanos for how long reports may be missing, from other nodes or from this one
+   * @param hasTime once it returns false, the remaining verdicts wait for the next tick
    */
-  public void onTick(long lagNanos, long nowNanos) {
-    onTick(lagNanos, nowNanos, () -> true);
-  }
-
-  /** As {@link #onTick(long, long)}, but defers the remaining verdicts once the time is up. */
   public void onTick(long lagNanos, long nowNanos, BooleanSupplier hasTime) {
     if (nowNanos - tickNanos > FENCE_NANOS) {
       fencedUntilNanos = nowNanos + FENCE_NANOS;

@@ -113,9 +113,8 @@ public final class Router {
    * The state of the stream to one node.
    *
    * @param relay the third node that it passes, or null
-   * @param lagNanos for how long that node's reports may be missing
    */
-  public record StreamState(String peer, @Nullable String relay, long lagNanos) {}
+  public record StreamState(String peer, @Nullable String relay) {}
 
   private static final class Request {
     final Delivery delivery;
@@ -773,7 +772,7 @@ public final class Router {
   }
 
   /** Returns the state of each open stream. */
-  public List<StreamState> streams(long nowNanos) {
-    return streams.states(nowNanos);
+  public List<StreamState> streams() {
+    return streams.states();
   }
 }

@@ -39,10 +39,6 @@ final class ProbeFailures {
     }
   }
 
-  boolean contains(int row) {
-    return current(row) != null;
-  }
-
   boolean neverAnswered(int row) {
     Failure failure = current(row);
     return failure != null && failure.neverAnswered();

@@ -426,7 +426,7 @@ final class ClusterFixture {
     }
 
     private void tick() {
-      owner.onTick(now - horizonNanos, now);
+      owner.onTick(now - horizonNanos, now, () -> true);
       horizonNanos = now - router.lagNanos(now);
     }
 

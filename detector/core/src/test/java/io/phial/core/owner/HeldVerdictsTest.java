@@ -109,7 +109,7 @@ class HeldVerdictsTest {
       assertThat(replies).containsExactly(APPLIED);
       f.heal();
       f.everySecond(10, client::beat);
-      assertThat(f.n3.router.streams(f.now)).allMatch(stream -> stream.relay() == null);
+      assertThat(f.n3.router.streams()).allMatch(stream -> stream.relay() == null);
     }
     assertThat(f.verdicts()).containsExactly(ALIVE);
     assertThat(f.n2.outcomes).contains(Router.Outcome.RELAYED);

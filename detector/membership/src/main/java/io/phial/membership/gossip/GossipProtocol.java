@@ -517,7 +517,7 @@ public final class GossipProtocol {
   }
 
   /** Sends a goodbye to all peers and stops. */
-  public void leave(long nowNanos) {
+  public void leave() {
     if (!running) {
       return;
     }

@@ -324,7 +324,7 @@ public final class GossipLoop extends VerticleBase {
     context.runOnContext(
         v -> {
           if (joined) {
-            membership.leave(System.nanoTime());
+            membership.leave();
             joined = false;
           }
           // Give the goodbye time to go out before closing the socket.

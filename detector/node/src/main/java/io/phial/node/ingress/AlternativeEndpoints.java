@@ -21,19 +21,14 @@ public record AlternativeEndpoints(List<String> plain, List<String> secure) {
     secure = List.copyOf(secure);
   }
 
-  /** Returns either the TLS addresses or the plain ones. */
-  public List<String> of(boolean isSecure) {
-    return isSecure ? secure : plain;
-  }
-
   /**
-   * Returns the addresses in rotated order. Clients pick the first, so rotating spreads them across
-   * nodes.
+   * Returns the TLS or the plain addresses in rotated order. Clients pick the first, so rotating
+   * spreads them across nodes.
    *
    * @param turn how many positions to rotate, 0 or more
    */
   public List<String> of(boolean isSecure, int turn) {
-    List<String> rotated = new ArrayList<>(of(isSecure));
+    List<String> rotated = new ArrayList<>(isSecure ? secure : plain);
     Collections.rotate(rotated, -turn);
     return rotated;
   }

@@ -291,7 +291,7 @@ public final class Routing implements ReportSink {
     List<Problem> problems = new ArrayList<>();
     locked(
         nowNanos -> {
-          for (Router.StreamState stream : router.streams(nowNanos)) {
+          for (Router.StreamState stream : router.streams()) {
             if (stream.relay() != null) {
               problems.add(
                   new Problem(

@@ -13,13 +13,8 @@ import java.util.concurrent.TimeUnit;
 public final class EventLoopYield {
   private EventLoopYield() {}
 
-  /** Runs a task on a context's event loop after its next socket poll. Thread-safe. */
-  public static void run(Context context, Runnable task) {
-    run(context, 1, task);
-  }
-
   /**
-   * Runs a task after a delay and a socket poll.
+   * Runs a task on a context's event loop after a delay and a socket poll. Thread-safe.
    *
    * @param nanos at least 1
    */

@@ -56,7 +56,7 @@ public final class OpenIngress {
       SessionMasterSecret secret,
       RecordingSink sink,
       MeterRegistry meters) {
-    var issuer = new SessionIssuer(() -> secret, true, false, 0, sink, sink.profiles);
+    var issuer = new SessionIssuer(() -> secret, true, 0, sink, sink.profiles);
     return new UdpIngress(options, issuer, sink, meters);
   }
 }

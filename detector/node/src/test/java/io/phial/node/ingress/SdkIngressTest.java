@@ -149,7 +149,7 @@ class SdkIngressTest {
   @Test
   void shouldRegisterAgainWhenTheConfiguredSecretIsReplaced() throws Exception {
     var secret = new AtomicReference<>(SessionMasterSecret.of(new byte[16]));
-    var issuer = new SessionIssuer(secret::get, true, false, 0, first.sink, first.sink.profiles);
+    var issuer = new SessionIssuer(secret::get, true, 0, first.sink, first.sink.profiles);
     var udp = new UdpIngress(OpenIngress.udpOptions(0), issuer, first.sink, meters);
     Await.completed(udp.start(List.of(vertx.getOrCreateContext())));
     try (Phial phial =

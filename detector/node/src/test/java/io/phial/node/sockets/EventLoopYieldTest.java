@@ -35,7 +35,7 @@ class EventLoopYieldTest {
       while (System.nanoTime() < ends) {
         Thread.onSpinWait();
       }
-      EventLoopYield.run(loop, () -> work(loop));
+      EventLoopYield.run(loop, 1, () -> work(loop));
     }
   }
 

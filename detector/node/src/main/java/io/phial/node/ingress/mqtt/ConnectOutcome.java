@@ -130,7 +130,9 @@ record ConnectOutcome(
       if (given.isEmpty()) {
         granted.add(new StringProperty(MqttProperties.ASSIGNED_CLIENT_IDENTIFIER, id));
       }
-      if (number(requested, MqttProperties.SESSION_EXPIRY_INTERVAL, 0) != 0) {
+      if (requested.getProperty(MqttProperties.SESSION_EXPIRY_INTERVAL)
+              instanceof IntegerProperty expiry
+          && expiry.value() != 0) {
         granted.add(new IntegerProperty(MqttProperties.SESSION_EXPIRY_INTERVAL, 0));
       }
       granted.add(new IntegerProperty(MqttProperties.MAXIMUM_QOS, 1));
@@ -179,12 +181,6 @@ record ConnectOutcome(
       }
     }
     return id.isEmpty() ? spec : profiles.profiled(spec, usage, v5);
-  }
-
-  private static long number(MqttProperties properties, int id, long whenAbsent) {
-    return properties.getProperty(id) instanceof IntegerProperty found
-        ? Integer.toUnsignedLong(found.value())
-        : whenAbsent;
   }
 
   /** Returns the Server Reference property, or no properties if no other node is known. */

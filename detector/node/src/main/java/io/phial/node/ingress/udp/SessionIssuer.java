@@ -25,7 +25,6 @@ public final class SessionIssuer {
 
   private final Supplier<SessionMasterSecret> secrets;
   private final boolean isOpen;
-  private final boolean isSecretNew;
   private final ReportSink sink;
   private final ClientProfiles profiles;
   private final TicketCache tickets;
@@ -42,19 +41,16 @@ public final class SessionIssuer {
    * Creates the issuer.
    *
    * @param isOpen false under access control, which binds keys to ids
-   * @param isSecretNew true if this process generated the secret
    * @param clientsMax how many clients' tickets to remember
    */
   public SessionIssuer(
       Supplier<SessionMasterSecret> secrets,
       boolean isOpen,
-      boolean isSecretNew,
       int clientsMax,
       ReportSink sink,
       ClientProfiles profiles) {
     this.secrets = secrets;
     this.isOpen = isOpen;
-    this.isSecretNew = isSecretNew;
     this.sink = sink;
     this.profiles = profiles;
     this.tickets = new TicketCache(isOpen ? 0 : clientsMax);
@@ -63,10 +59,6 @@ public final class SessionIssuer {
   /** True without access control. */
   public boolean isOpen() {
     return isOpen;
-  }
-
-  boolean isSecretNew() {
-    return isSecretNew;
   }
 
   SessionMasterSecret secret() {

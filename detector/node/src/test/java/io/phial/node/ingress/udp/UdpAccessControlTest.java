@@ -58,7 +58,7 @@ class UdpAccessControlTest {
     secrets = new ClientSecrets(ConfigLoader.load(null, Map.of(), flags).config().clients());
     key = secrets.get().keyOfId(HELLO.id());
     ticket = secrets.get().ticket(HELLO.id(), SESSION);
-    listen(new SessionIssuer(secrets, false, false, 1, sink, sink.profiles));
+    listen(new SessionIssuer(secrets, false, 1, sink, sink.profiles));
   }
 
   private void listen(SessionIssuer issuer) throws Exception {
@@ -80,7 +80,7 @@ class UdpAccessControlTest {
   void shouldReportAnUnknownKeyWhenOpen() throws Exception {
     socket.close();
     NodeFixture.await(ingress.stop());
-    listen(new SessionIssuer(secrets, true, false, 1, sink, sink.profiles));
+    listen(new SessionIssuer(secrets, true, 1, sink, sink.profiles));
     byte[] beat = BeatCodec.beat(key, SESSION, 1);
     assertThat(ask(beat)).isEqualTo(Tickets.request(beat));
     assertRejected(Tickets.attach(ticket, beat));
