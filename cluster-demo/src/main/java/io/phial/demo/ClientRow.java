@@ -7,6 +7,5 @@ package io.phial.demo;
  * @param verdict UNKNOWN, ALIVE, SUSPECT, DEAD or LEFT
  * @param home the node that judges it
  * @param beats counted so far
- * @param reason one sentence
  */
-public record ClientRow(String id, String verdict, String home, long beats, String reason) {}
+public record ClientRow(String id, String verdict, String home, long beats) {}

@@ -30,18 +30,12 @@ public final class DemoNode {
   public NodePorts ports() {
     int first = member.port();
     int beats = first + NodeLauncher.BEATS;
-    return new NodePorts(
-        first + NodeLauncher.GOSSIP, first + NodeLauncher.HAZELCAST, beats, beats, first);
+    return new NodePorts(first + NodeLauncher.GOSSIP, beats, beats, first);
   }
 
-  /** Where the node listens for gossip if a {@link GossipRelay} holds its gossip port. */
-  int hiddenPort() {
-    return member.port() + NodeLauncher.FREE;
-  }
-
-  /** Returns a port that is free unless the node is behind a {@link GossipRelay}. */
+  /** Returns a port that is free, unless the node listens there behind a {@link GossipRelay}. */
   public int sparePort() {
-    return hiddenPort();
+    return member.port() + NodeLauncher.FREE;
   }
 
   /** Returns a client for the node's HTTP API. */

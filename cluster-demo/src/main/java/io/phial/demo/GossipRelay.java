@@ -30,13 +30,13 @@ final class GossipRelay {
               String sender = from.node().id();
               boolean cut = node.equals(from.next()) && faults.has(Faults.Kind.CUT, sender);
               Link link = cut ? Link.CUT_OFF : faults.link(sender, node.id(), Link.PERFECT);
-              network.send(link, from.udp(), data, node.hiddenPort());
+              network.send(link, from.udp(), data, node.sparePort());
             }
           };
       DemoNode next = nodes.get((nodes.indexOf(node) + 1) % nodes.size());
       Channel udp = network.open(node.ports().gossip(), receiver);
-      TcpRelay tcp = new TcpRelay(node.ports().gossip(), node.hiddenPort());
-      byHiddenPort.put(node.hiddenPort(), new PublicPort(node, next, udp, tcp));
+      TcpRelay tcp = new TcpRelay(node.ports().gossip(), node.sparePort());
+      byHiddenPort.put(node.sparePort(), new PublicPort(node, next, udp, tcp));
     }
   }
 }

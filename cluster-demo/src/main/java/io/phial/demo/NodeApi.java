@@ -69,17 +69,6 @@ public final class NodeApi {
         .findAny();
   }
 
-  /**
-   * Lists the cluster's clients with this id prefix, in order. Empty if the response is partial.
-   *
-   * @param max 1 to 10000; the rest is left out
-   */
-  public Optional<List<ClientRow>> clients(String prefix, int max) throws InterruptedException {
-    String text = URLEncoder.encode(prefix, StandardCharsets.UTF_8);
-    return list("limit=" + max + "&prefix=" + text)
-        .map(answer -> answer.path("clients").valueStream().map(NodeApi::readClient).toList());
-  }
-
   /** Queries the list of clients. Empty when there is no answer or only a partial one. */
   private Optional<JsonNode> list(String query) throws InterruptedException {
     return json("/v1/clients?" + query).filter(answer -> !answer.path("partial").asBoolean(true));
@@ -129,7 +118,7 @@ public final class NodeApi {
 
   private static NodesView readNodes(JsonNode json) {
     List<NodesView.Row> rows = json.path("nodes").valueStream().map(NodeApi::readNode).toList();
-    return new NodesView(json.path("epoch").asLong(), json.path("usable").asBoolean(), rows);
+    return new NodesView(json.path("usable").asBoolean(), rows);
   }
 
   private static NodesView.Row readNode(JsonNode row) {
@@ -142,8 +131,7 @@ public final class NodeApi {
         row.path("id").asText(),
         row.path("verdict").asText(),
         row.path("home").asText(""),
-        row.path("beats").asLong(),
-        row.path("reason").asText(""));
+        row.path("beats").asLong());
   }
 
   private Optional<JsonNode> json(String path) throws InterruptedException {

@@ -6,12 +6,11 @@ import io.phial.Endpoint;
  * The ports of one node on loopback.
  *
  * @param gossip between nodes, UDP and TCP
- * @param hazelcast between nodes, TCP
  * @param tcp clients' connections
  * @param udp clients' datagrams
  * @param http the API
  */
-public record NodePorts(int gossip, int hazelcast, int tcp, int udp, int http) {
+public record NodePorts(int gossip, int tcp, int udp, int http) {
   /** The address that all demo processes bind to. */
   public static final String HOST = "127.0.0.1";
 

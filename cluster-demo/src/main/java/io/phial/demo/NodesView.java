@@ -6,11 +6,10 @@ import java.util.Optional;
 /**
  * The answer of {@code GET /v1/nodes}.
  *
- * @param epoch of its view
  * @param usable whether its store works
  * @param nodes every node that it knows
  */
-public record NodesView(long epoch, boolean usable, List<Row> nodes) {
+public record NodesView(boolean usable, List<Row> nodes) {
   /**
    * One node as the answering one sees it.
    *

@@ -87,7 +87,7 @@ final class Show {
     openBrowser(url);
     String cors = "http.cors-origins=" + String.join(",", origins);
     for (DemoNode node : cluster.nodes()) {
-      node.settings = List.of("gossip.bind-port=" + node.hiddenPort(), cors);
+      node.settings = List.of("gossip.bind-port=" + node.sparePort(), cors);
     }
   }
 

@@ -40,8 +40,8 @@ class GossipRelayTest {
   @Test
   void shouldCutOneWayAndShowThePublicAddressTheOtherWay() throws Exception {
     faults.add(new Fault(Faults.Kind.CUT, "n1"), 0);
-    try (DatagramSocket n1 = Sockets.udp(cluster.node("n1").hiddenPort());
-        DatagramSocket n2 = Sockets.udp(cluster.node("n2").hiddenPort())) {
+    try (DatagramSocket n1 = Sockets.udp(cluster.node("n1").sparePort());
+        DatagramSocket n2 = Sockets.udp(cluster.node("n2").sparePort())) {
       Sockets.send(n1, port("n2"), new byte[1]);
       Sockets.send(n2, port("n1"), new byte[1]);
       assertThat(Sockets.receive(n1).getPort()).isEqualTo(port("n2"));
@@ -51,7 +51,7 @@ class GossipRelayTest {
 
   @Test
   void shouldCloseThePortBeforeItsConnectionsWhenTheNodeIsGone() throws Exception {
-    int hidden = cluster.node("n1").hiddenPort();
+    int hidden = cluster.node("n1").sparePort();
     try (DatagramSocket n1 = Sockets.udp(hidden);
         Socket peer = new Socket()) {
       Socket accepted;

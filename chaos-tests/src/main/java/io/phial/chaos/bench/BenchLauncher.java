@@ -22,18 +22,7 @@ public final class BenchLauncher {
       DemoCluster cluster, List<DemoNode> targets, List<String> args, Consumer<String> lines)
       throws IOException {
     List<Endpoint> ports = targets.stream().map(node -> node.ports().udpEndpoint()).toList();
-    return start(cluster, "bench", ports, args, lines);
-  }
-
-  /** Starts clients for the given ports. The name identifies the process and its log. */
-  public static ChildProcess start(
-      DemoCluster cluster,
-      String name,
-      List<Endpoint> ports,
-      List<String> args,
-      Consumer<String> lines)
-      throws IOException {
-    return cluster.startChild(name, command(HEAP_MEGABYTES, ports, args), lines);
+    return cluster.startChild("bench", command(HEAP_MEGABYTES, ports, args), lines);
   }
 
   /** The command line. A datagram client takes about 1.5 kB of heap. */
