@@ -1,6 +1,7 @@
 package io.phial.client;
 
 import static io.phial.common.Bounds.check;
+import static io.phial.common.Nanos.HOUR;
 import static io.phial.common.Nanos.MILLI;
 
 import io.phial.Endpoint;
@@ -45,7 +46,7 @@ record BeaterOptions(
   static final long ACK_TIMEOUT_NANOS_MAX = 1_000_000_000L;
 
   /** Caps the retry delay that a node can request. */
-  static final long RETRY_AFTER_NANOS_MAX = 3_600_000_000_000L;
+  static final long RETRY_AFTER_NANOS_MAX = HOUR;
 
   BeaterOptions {
     nodes = List.copyOf(nodes);

@@ -5,7 +5,6 @@ final class ConnectionTimeouts {
   // A disconnected client is soon declared DEAD, so the first round uses a short timeout. If all
   // nodes fail, a longer timeout allows for slow networks.
   private static final long CONNECT_NANOS_MIN = 1_000_000_000L;
-  private static final long CONNECT_NANOS_MAX = RoundTripEstimator.PATIENCE_NANOS_MAX;
 
   // A single address may be a load balancer that still sends some connections to a dead node. TCP's
   // own retries go to the same node. With one of three dead, 1 client in 59,000 fails ten times.
@@ -52,7 +51,7 @@ final class ConnectionTimeouts {
       return Math.max(QUICK_NANOS_MIN + failed * QUICK_STEP_NANOS, roundTrip.patienceNanos());
     }
     return failed > nodes
-        ? CONNECT_NANOS_MAX
+        ? RoundTripEstimator.PATIENCE_NANOS_MAX
         : Math.max(CONNECT_NANOS_MIN, roundTrip.patienceNanos());
   }
 
@@ -68,7 +67,7 @@ final class ConnectionTimeouts {
   /** Records that the socket has connected, and returns the timeout for the handshake. */
   long handshakeNanos(long nowNanos) {
     connected(nowNanos);
-    return CONNECT_NANOS_MAX;
+    return RoundTripEstimator.PATIENCE_NANOS_MAX;
   }
 
   void answered(long roundTripNanos) {

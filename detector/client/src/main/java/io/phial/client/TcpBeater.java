@@ -1,6 +1,7 @@
 package io.phial.client;
 
 import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
+import static io.phial.common.Nanos.DAY;
 import static io.phial.common.Nanos.MILLI;
 
 import io.phial.Endpoint;
@@ -31,7 +32,7 @@ final class TcpBeater extends Beater {
     OPEN
   }
 
-  private static final long NEVER_NANOS = 365L * 24 * 3_600_000 * MILLI;
+  private static final long NEVER_NANOS = 365 * DAY;
   private static final int LINE_BYTES_MAX = 512;
   private static final long REVIVAL_NANOS = 100 * MILLI;
 

@@ -20,10 +20,10 @@ import java.util.TreeMap;
  * from an absent controller, so their own limits are only a backstop.
  */
 final class JobRules {
-  private static final long BACKSTOP_GRACE_NANOS = 86_400 * Nanos.SECOND;
+  private static final long BACKSTOP_GRACE_NANOS = Nanos.DAY;
   private static final long BACKSTOP_RUN_NANOS = 31 * BACKSTOP_GRACE_NANOS;
   private static final long GRACE_MILLIS = 300_000;
-  private static final long RUN_MILLIS = 3_600_000;
+  private static final long RUN_MILLIS = Nanos.HOUR / Nanos.MILLI;
 
   /** A namespace that is being deleted may lose its Jobs before their CronJob. */
   private static final long DELETED_MILLIS = 15_000;

@@ -37,7 +37,7 @@ final class ServiceRules {
   private static final long RETURN_MILLIS = 15_000;
 
   private static final long EARLY_MILLIS = 60_000;
-  private static final long REPLACE_MILLIS_MAX = 86_400_000;
+  private static final long REPLACE_MILLIS_MAX = Nanos.DAY / Nanos.MILLI;
 
   /** Repeated outages are over once they no longer come often enough. */
   private static final long CALM_MILLIS = AlertTable.OUTAGES_MILLIS / (AlertTable.OUTAGES_MIN - 1);

@@ -1,6 +1,9 @@
 package io.phial.common;
 
+import static io.phial.common.Nanos.DAY;
+import static io.phial.common.Nanos.HOUR;
 import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.MINUTE;
 import static io.phial.common.Nanos.SECOND;
 
 import java.math.BigDecimal;
@@ -8,9 +11,6 @@ import java.time.Duration;
 
 /** Writes durations for people: {@code 250ms}, {@code 1.5s}, {@code 5m}, {@code 2h30m}. */
 public final class DurationText {
-  private static final long MINUTE = 60 * SECOND;
-  private static final long HOUR = 60 * MINUTE;
-  private static final long DAY = 24 * HOUR;
 
   private DurationText() {}
 

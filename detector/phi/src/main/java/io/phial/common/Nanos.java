@@ -8,6 +8,15 @@ public final class Nanos {
   /** One second. */
   public static final long SECOND = 1_000 * MILLI;
 
+  /** One minute. */
+  public static final long MINUTE = 60 * SECOND;
+
+  /** One hour. */
+  public static final long HOUR = 60 * MINUTE;
+
+  /** One day of 24 hours. */
+  public static final long DAY = 24 * HOUR;
+
   private Nanos() {}
 
   /** Returns the earlier of two instants of a monotonic clock, which may overflow. */

@@ -1,5 +1,6 @@
 package io.phial.phi;
 
+import io.phial.common.Nanos;
 import java.nio.ByteBuffer;
 
 /**
@@ -35,7 +36,7 @@ public final class PhiModel {
   public static final int EXPORT_BYTES_MAX = 40;
 
   /** Maximum interval. Longer intervals are clamped. */
-  public static final long INTERVAL_NANOS_MAX = 7L * 86_400_000_000_000L;
+  public static final long INTERVAL_NANOS_MAX = 7 * Nanos.DAY;
 
   /** Minimum interval. Shorter intervals are clamped. */
   public static final long INTERVAL_NANOS_MIN = 1_000_000L;

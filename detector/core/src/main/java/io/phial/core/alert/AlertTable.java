@@ -1,6 +1,7 @@
 package io.phial.core.alert;
 
 import io.phial.common.FairShares;
+import io.phial.common.Nanos;
 import io.phial.common.Quota;
 import io.phial.core.alert.Alert.Basis;
 import io.phial.core.alert.Alert.Ending;
@@ -52,9 +53,9 @@ public final class AlertTable {
   private static final long JOIN_MILLIS_MAX = 60_000;
 
   /** An alert ends if none of its clients has been listed for this long. */
-  static final long UNLISTED_MILLIS_MAX = 7 * 86_400_000L;
+  static final long UNLISTED_MILLIS_MAX = 7 * Nanos.DAY / Nanos.MILLI;
 
-  static final long CLOSED_MILLIS_MAX = 86_400_000;
+  static final long CLOSED_MILLIS_MAX = Nanos.DAY / Nanos.MILLI;
   static final int CLOSED_MAX = 250;
 
   /** Further failures of a tenant fold into one alert. */

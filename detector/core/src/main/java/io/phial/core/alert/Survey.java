@@ -68,7 +68,7 @@ public record Survey(
   private static final long HUNG_MILLIS = 5_000;
 
   /** Longer than anybody would leave the alert about a controller open. */
-  private static final long NEVER_MILLIS = 365 * 86_400_000L;
+  private static final long NEVER_MILLIS = 365 * Nanos.DAY / Nanos.MILLI;
 
   /** Who finds lost machines, and how long that may take. */
   public enum MachineWatch {

@@ -113,7 +113,7 @@ public final class ClientSpecCodec {
                 IntervalPreferences.of(
                     (int) readNumber(in, Integer.MAX_VALUE),
                     (int) readNumber(in, Integer.MAX_VALUE),
-                    (int) readNumber(in, IntervalPreferences.NAT_SECONDS_MAX)));
+                    (int) readNumber(in, ClientTraits.NAT_SECONDS_MAX)));
     try {
       if ((flags & OPTIONAL) != 0) {
         spec =

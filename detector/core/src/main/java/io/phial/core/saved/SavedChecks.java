@@ -4,6 +4,7 @@ import static io.phial.common.WirePrimitives.readNumber;
 import static io.phial.common.WirePrimitives.writeNumber;
 
 import io.phial.common.MalformedFrameException;
+import io.phial.common.Nanos;
 import io.phial.common.WirePrimitives;
 import io.phial.protocol.BeatCodec;
 import io.phial.protocol.CheckResults;
@@ -35,7 +36,7 @@ public record SavedChecks(
   public static final int UNLISTED_MAX = 64;
 
   /** It gets fewer once the first of them is this old, so no row covers a longer time. */
-  public static final long UNLISTED_MILLIS_MAX = 3_600_000;
+  public static final long UNLISTED_MILLIS_MAX = Nanos.HOUR / Nanos.MILLI;
 
   static final int BYTES_MAX = 64 + 3 * CAUSE_CHARS_MAX + 10 * UNLISTED_MAX;
 

@@ -17,8 +17,6 @@ import org.jspecify.annotations.Nullable;
  * touches only the client's record.
  */
 final class BeatHandler {
-  /** The longest silence a client can announce, in nanoseconds. */
-  static final long QUIET_NANOS_MAX = PhiModel.INTERVAL_NANOS_MAX;
 
   /** Stored when a client's last sequence number is unknown. */
   static final int UNKNOWN = 0;
@@ -481,7 +479,7 @@ final class BeatHandler {
       records.flags(row, RowFlags.withCadence(records.flags(row), 0));
     }
     long interval = intervalNanos > 0 ? intervalNanos : before.intervalNanos();
-    long quiet = Math.max(0, Math.min(QUIET_NANOS_MAX, quietNanos));
+    long quiet = Math.max(0, Math.min(PhiModel.INTERVAL_NANOS_MAX, quietNanos));
     PhiModel.changeInterval(page, at, interval, clock.nowNanos() + quiet);
     heard(row, Evidence.BEAT, before);
     if (quiet > 0) {

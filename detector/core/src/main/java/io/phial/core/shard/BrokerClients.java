@@ -1,5 +1,7 @@
 package io.phial.core.shard;
 
+import static io.phial.common.Nanos.DAY;
+import static io.phial.common.Nanos.HOUR;
 import static io.phial.common.Nanos.MILLI;
 
 import io.phial.Verdict;
@@ -22,10 +24,10 @@ public final class BrokerClients {
   /** Messages within this time are one burst. It is also the shortest learned interval. */
   private static final long BURST_NANOS = 5_000_000_000L;
 
-  static final long LEARNED_NANOS_MAX = 86_400_000_000_000L;
+  static final long LEARNED_NANOS_MAX = DAY;
 
   /** How long the next message may take if the interval is unknown or was learned wrongly. */
-  static final long AWAITED_NANOS = LEARNED_NANOS_MAX + 3_600_000_000_000L;
+  static final long AWAITED_NANOS = LEARNED_NANOS_MAX + HOUR;
 
   /** Confirmations come four times a second. A longer gap than this means that something hung. */
   private static final long GAP_NANOS_MAX = 1_000 * MILLI;

@@ -1,5 +1,6 @@
 package io.phial.core.shard;
 
+import static io.phial.common.Nanos.HOUR;
 import static io.phial.common.Nanos.MILLI;
 
 import io.phial.common.DurationText;
@@ -26,7 +27,7 @@ final class Job {
   /**
    * Unless it declares more, a daily run that hangs is reported after an hour, not after twelve.
    */
-  private static final long USUAL_RUN_NANOS_MAX = 3_600_000 * MILLI;
+  private static final long USUAL_RUN_NANOS_MAX = HOUR;
 
   /** The longest time between two runs, or 0 without a schedule. */
   long intervalNanos;

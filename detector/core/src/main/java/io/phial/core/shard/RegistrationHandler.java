@@ -373,7 +373,7 @@ final class RegistrationHandler {
 
   private static long quietNanos(long untilEpochMillis, long nowEpochMillis) {
     long millis = Math.max(0, untilEpochMillis - nowEpochMillis);
-    return Math.min(BeatHandler.QUIET_NANOS_MAX / 1_000_000, millis) * 1_000_000;
+    return Math.min(PhiModel.INTERVAL_NANOS_MAX / 1_000_000, millis) * 1_000_000;
   }
 
   private void restoreVerdict(int row, ClientRecord record, long nowEpochMillis) {

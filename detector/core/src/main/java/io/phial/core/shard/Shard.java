@@ -352,7 +352,7 @@ public final class Shard {
    * the silence ends. An earlier beat ends the silence.
    *
    * @param sequence as for {@link #onBeat}; earlier messages become stale
-   * @param untilNanos end of the silence, capped at {@code BeatHandler.QUIET_NANOS_MAX} from now
+   * @param untilNanos end of the silence, capped at {@link PhiModel#INTERVAL_NANOS_MAX} from now
    * @return false if the announcement was ignored
    */
   public boolean onQuiet(int row, int sequence, long untilNanos, long nowNanos) {

@@ -1,6 +1,7 @@
 package io.phial.core.spec;
 
 import io.phial.Transport;
+import io.phial.common.Nanos;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +45,7 @@ public record ClientSpec(
   public static final long JOB_NANOS_MAX = 31 * 86_400_000_000_000L;
 
   /** Limits a run of a job that has no schedule and declares nothing else. */
-  private static final long UNSCHEDULED_GRACE_NANOS = 86_400_000_000_000L;
+  private static final long UNSCHEDULED_GRACE_NANOS = Nanos.DAY;
 
   /** Returns the spec of a client of which only the id is known. */
   public static ClientSpec of(String id) {

@@ -1,6 +1,7 @@
 package io.phial.core.spec;
 
 import static io.phial.common.Bounds.check;
+import static io.phial.common.Nanos.DAY;
 import static io.phial.common.Nanos.SECOND;
 
 import io.phial.common.LruMap;
@@ -34,7 +35,7 @@ public final class Cron {
   private static final int CYCLE_DAYS = 28 * 365 + 7;
 
   /** No expression has longer between two runs. */
-  public static final long GAP_NANOS_MAX = CYCLE_DAYS * 86_400L * SECOND;
+  public static final long GAP_NANOS_MAX = CYCLE_DAYS * DAY;
 
   /** No change of daylight saving time moves the clocks further. */
   private static final int SHIFT_MINUTES_MAX = 120;

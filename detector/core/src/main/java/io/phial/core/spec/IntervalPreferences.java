@@ -2,6 +2,8 @@ package io.phial.core.spec;
 
 import static io.phial.common.Bounds.check;
 
+import io.phial.protocol.ClientTraits;
+
 /**
  * The client's inputs to {@link IntervalRule}.
  *
@@ -10,8 +12,8 @@ import static io.phial.common.Bounds.check;
  * @param follows true if the client accepts interval changes in acknowledgements
  * @param declaredMillis the declared interval, or 0 for none
  * @param background true if the client runs in the background
- * @param natLimitSeconds idle timeout of its network path, up to {@value #NAT_SECONDS_MAX}; 0 if
- *     unknown
+ * @param natLimitSeconds idle timeout of its network path, up to {@value
+ *     ClientTraits#NAT_SECONDS_MAX}; 0 if unknown
  * @param viaBroker true if its beats are messages at an MQTT broker, so the interval is only its
  *     longest usual pause
  */
@@ -22,8 +24,6 @@ public record IntervalPreferences(
     boolean background,
     int natLimitSeconds,
     boolean viaBroker) {
-  /** Maximum NAT timeout in seconds. */
-  public static final int NAT_SECONDS_MAX = 0xFFFF;
 
   /** The client keeps its declared interval. */
   public static final IntervalPreferences NONE = new IntervalPreferences(false, false, 0, false, 0);
@@ -44,8 +44,8 @@ public record IntervalPreferences(
   /** Validates the values. */
   public IntervalPreferences {
     check(declaredMillis >= 0, "declaredMillis", "0 or more", declaredMillis);
-    boolean isNat = natLimitSeconds >= 0 && natLimitSeconds <= NAT_SECONDS_MAX;
-    check(isNat, "natLimitSeconds", "0 to " + NAT_SECONDS_MAX, natLimitSeconds);
+    boolean isNat = natLimitSeconds >= 0 && natLimitSeconds <= ClientTraits.NAT_SECONDS_MAX;
+    check(isNat, "natLimitSeconds", "0 to " + ClientTraits.NAT_SECONDS_MAX, natLimitSeconds);
   }
 
   /** The preferences of a client that beats directly to a node. */

@@ -1,6 +1,7 @@
 package io.phial.core.spec;
 
 import io.phial.common.DurationText;
+import io.phial.common.Nanos;
 import java.util.Locale;
 
 /**
@@ -31,7 +32,6 @@ public final class IntervalRule {
   private static final double INTERVALS_BESIDE = 2;
 
   private static final double LOSS_MAX = 0.5;
-  private static final double SECOND = 1e9;
 
   private IntervalRule() {}
 
@@ -88,7 +88,7 @@ public final class IntervalRule {
   private static double natNanos(IntervalPreferences terms) {
     return terms.natLimitSeconds() == 0
         ? Double.MAX_VALUE
-        : NAT_SHARE * terms.natLimitSeconds() * SECOND;
+        : NAT_SHARE * terms.natLimitSeconds() * Nanos.SECOND;
   }
 
   /** Explains the chosen interval by listing each factor that affected it. */

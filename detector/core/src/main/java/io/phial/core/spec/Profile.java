@@ -2,6 +2,7 @@ package io.phial.core.spec;
 
 import static io.phial.common.Bounds.check;
 
+import io.phial.common.Nanos;
 import io.phial.phi.PhiModel;
 import io.phial.phi.SilenceLimits;
 import io.phial.protocol.ClientTraits;
@@ -55,10 +56,9 @@ public record Profile(
   public static final long SILENCE_NANOS_MAX = 2 * ClientSpec.JOB_NANOS_MAX;
 
   /** The default of {@code clients.silence-max}. */
-  private static final long USUAL_NANOS_MAX = 2 * 86_400_000_000_000L;
+  private static final long USUAL_NANOS_MAX = 2 * Nanos.DAY;
 
   private static final double PHI_MAX = 16;
-  private static final long INTERVAL_NANOS_MAX = PhiModel.INTERVAL_NANOS_MAX;
 
   /** Validates the values. */
   public Profile {
@@ -70,9 +70,9 @@ public record Profile(
         "1e6 to intervalNanosMax",
         intervalNanosMin);
     check(
-        intervalNanosMax <= INTERVAL_NANOS_MAX,
+        intervalNanosMax <= PhiModel.INTERVAL_NANOS_MAX,
         "intervalNanosMax",
-        "at most " + INTERVAL_NANOS_MAX,
+        "at most " + PhiModel.INTERVAL_NANOS_MAX,
         intervalNanosMax);
     check(detectionNanos >= 0, "detectionNanos", "0 or more", detectionNanos);
     check(suspectPhi >= 1 && suspectPhi <= PHI_MAX, "suspectPhi", "1 to 16", suspectPhi);
@@ -85,9 +85,9 @@ public record Profile(
         missedBeatsMax);
     check(silenceNanosMin >= 0, "silenceNanosMin", "0 or more", silenceNanosMin);
     check(
-        backgroundNanos >= 0 && backgroundNanos <= INTERVAL_NANOS_MAX,
+        backgroundNanos >= 0 && backgroundNanos <= PhiModel.INTERVAL_NANOS_MAX,
         "backgroundNanos",
-        "0 to " + INTERVAL_NANOS_MAX,
+        "0 to " + PhiModel.INTERVAL_NANOS_MAX,
         backgroundNanos);
     check(silenceNanosMax > 0, "silenceNanosMax", "above 0", silenceNanosMax);
     check(payloadBytesMax >= 0, "payloadBytesMax", "0 or more", payloadBytesMax);

@@ -1,8 +1,9 @@
 package io.phial.core.spec;
 
 import static io.phial.common.Bounds.check;
+import static io.phial.common.Nanos.DAY;
+import static io.phial.common.Nanos.HOUR;
 import static io.phial.common.Nanos.MILLI;
-import static io.phial.common.Nanos.SECOND;
 
 import io.phial.common.DurationText;
 import io.phial.protocol.BeatLine;
@@ -23,9 +24,9 @@ import io.phial.protocol.ClientIds;
  */
 public record Schedule(
     String cron, String zone, long intervalNanos, long graceNanos, long runNanosMax) {
-  private static final long INTERVAL_NANOS_MAX = 400 * 86_400 * SECOND;
+  private static final long INTERVAL_NANOS_MAX = 400 * DAY;
 
-  private static final long CRON_GRACE_NANOS_MAX = 3_600 * SECOND;
+  private static final long CRON_GRACE_NANOS_MAX = HOUR;
   private static final String EVERY = "@every ";
 
   /** Throws {@link IllegalArgumentException} with a message for the user if a value is invalid. */

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.core.saved.ClientRecord;
+import io.phial.phi.PhiModel;
 import org.junit.jupiter.api.Test;
 
 class AnnouncementTest {
@@ -116,7 +117,7 @@ class AnnouncementTest {
     registered();
     f.shard.onQuiet(row, sequence++, f.now + 30L * 86_400 * SECOND, f.now);
     assertThat(f.shard.snapshot(row, f.now).suspectInNanos())
-        .isBetween(BeatHandler.QUIET_NANOS_MAX, BeatHandler.QUIET_NANOS_MAX + 5 * SECOND);
+        .isBetween(PhiModel.INTERVAL_NANOS_MAX, PhiModel.INTERVAL_NANOS_MAX + 5 * SECOND);
     f.shard.onQuiet(row, sequence++, f.now - SECOND, f.now);
     f.pass(10 * SECOND);
     assertThat(f.verdicts("a")).containsExactly(ALIVE, SUSPECT, DEAD);

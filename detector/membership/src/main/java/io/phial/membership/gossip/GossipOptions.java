@@ -2,6 +2,8 @@ package io.phial.membership.gossip;
 
 import static io.phial.common.Bounds.check;
 
+import io.phial.common.Nanos;
+
 /**
  * Membership settings, with a method for each value derived from them.
  *
@@ -56,13 +58,11 @@ public record GossipOptions(
   /** Intervals after which silence counts even if too few beats have arrived. */
   static final int PATIENCE_BEATS = 10;
 
-  private static final long SECOND = 1_000_000_000L;
-
   /** Checks every bound. */
   public GossipOptions {
     check(tickNanos >= 1_000_000, "tickNanos", "1000000 or more", tickNanos);
     check(intervalNanos >= 4 * tickNanos, "intervalNanos", "4 ticks or more", intervalNanos);
-    check(intervalNanos <= 60 * SECOND, "intervalNanos", "at most a minute", intervalNanos);
+    check(intervalNanos <= Nanos.MINUTE, "intervalNanos", "at most a minute", intervalNanos);
     check(observers >= 2 && observers <= 16, "observers", "2 to 16", observers);
     check(suspectPhi >= 0.5 && suspectPhi <= 16, "suspectPhi", "0.5 to 16", suspectPhi);
     check(
@@ -71,12 +71,12 @@ public record GossipOptions(
         "suspectPhi to 32",
         unreachablePhi);
     check(
-        stabilityNanos >= intervalNanos && stabilityNanos <= 3600 * SECOND,
+        stabilityNanos >= intervalNanos && stabilityNanos <= Nanos.HOUR,
         "stabilityNanos",
         "one interval to an hour",
         stabilityNanos);
     check(
-        toleratedPauseNanos >= 0 && toleratedPauseNanos <= 3600 * SECOND,
+        toleratedPauseNanos >= 0 && toleratedPauseNanos <= Nanos.HOUR,
         "toleratedPauseNanos",
         "0 to an hour",
         toleratedPauseNanos);
@@ -198,11 +198,11 @@ public record GossipOptions(
 
   /** How long a DEAD node is remembered and retried: 24 hours. */
   static long deadNanosMax() {
-    return 24 * 3600 * SECOND;
+    return Nanos.DAY;
   }
 
   /** How long a node that LEFT is remembered, so that late rumours do not bring it back. */
   static long leftNanosMax() {
-    return 3600 * SECOND;
+    return Nanos.HOUR;
   }
 }

@@ -5,6 +5,7 @@ import static io.phial.common.WirePrimitives.readByte;
 
 import io.phial.common.MalformedFrameException;
 import io.phial.common.MalformedFrameException.Kind;
+import io.phial.common.Nanos;
 import io.phial.common.WirePrimitives;
 import io.phial.membership.wire.Frame.Beat;
 import io.phial.membership.wire.Frame.Digest;
@@ -50,7 +51,6 @@ final class FrameBodyCodec {
 
   private static final int HEALTH_MAX = 15;
   private static final int HAS_ECHO = 0x10;
-  private static final long NANOS_PER_MILLI = 1_000_000;
   private static final long NANOS_PER_MICRO = 1_000;
   private static final long INTERVAL_MILLIS_MAX = 86_400_000;
   private static final long HOLD_MICROS_MAX = 86_400_000_000L;
@@ -150,7 +150,7 @@ final class FrameBodyCodec {
     boolean echo = beat.echoSequence() >= 0;
     out.put((byte) (health(beat.health()) | (echo ? HAS_ECHO : 0)));
     WirePrimitives.writeNumber(beat.sequence(), out);
-    WirePrimitives.writeNumber(beat.intervalNanos() / NANOS_PER_MILLI, out);
+    WirePrimitives.writeNumber(beat.intervalNanos() / Nanos.MILLI, out);
     if (echo) {
       writeEcho(beat.echoSequence(), beat.echoHoldNanos(), out);
     }
@@ -161,7 +161,7 @@ final class FrameBodyCodec {
     Speaker from = readSpeaker(in);
     int flags = readByte(in);
     long sequence = WirePrimitives.readNumber(in, Long.MAX_VALUE);
-    long interval = WirePrimitives.readNumber(in, INTERVAL_MILLIS_MAX) * NANOS_PER_MILLI;
+    long interval = WirePrimitives.readNumber(in, INTERVAL_MILLIS_MAX) * Nanos.MILLI;
     long echo = -1;
     long hold = 0;
     if ((flags & HAS_ECHO) != 0) {

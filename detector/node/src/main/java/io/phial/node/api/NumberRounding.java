@@ -1,11 +1,10 @@
 package io.phial.node.api;
 
+import io.phial.common.Nanos;
 import io.phial.node.events.VerdictEvent;
 
 /** Rounds numbers for the API. */
 final class NumberRounding {
-
-  private static final double NANOS_PER_MILLI = 1e6;
 
   private NumberRounding() {}
 
@@ -21,6 +20,6 @@ final class NumberRounding {
 
   /** Milliseconds with three decimals, or -1 when there is no value. */
   static double exactMillis(long nanos) {
-    return nanos < 0 ? -1 : Math.rint(nanos / NANOS_PER_MILLI * 1000) / 1000;
+    return nanos < 0 ? -1 : Math.rint(nanos / (double) Nanos.MILLI * 1000) / 1000;
   }
 }

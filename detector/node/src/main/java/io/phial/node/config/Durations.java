@@ -1,5 +1,6 @@
 package io.phial.node.config;
 
+import io.phial.common.Nanos;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.regex.Matcher;
@@ -41,11 +42,11 @@ public final class Durations {
         switch (unit) {
           case "ns" -> 1L;
           case "us" -> 1_000L;
-          case "ms" -> 1_000_000L;
-          case "s" -> 1_000_000_000L;
-          case "m" -> 60_000_000_000L;
-          case "h" -> 3_600_000_000_000L;
-          case "d" -> 86_400_000_000_000L;
+          case "ms" -> Nanos.MILLI;
+          case "s" -> Nanos.SECOND;
+          case "m" -> Nanos.MINUTE;
+          case "h" -> Nanos.HOUR;
+          case "d" -> Nanos.DAY;
           default -> throw new IllegalArgumentException("no such unit: " + unit);
         });
   }

@@ -55,8 +55,6 @@ public final class HistoryPruner {
   private static final String SERVICE_BYTES =
       "SELECT total(130 + 2 * length(id) + coalesce(1.2 * length(record), 30 + length(id))) FROM services";
 
-  private static final long DAY_MILLIS = TimeUnit.DAYS.toMillis(1);
-
   /**
    * The row that says what is still the case: a job's latest run, or that something is ALIVE. An
    * anonymous client does not count, because it gets no last verdict if its node crashes.
@@ -155,7 +153,7 @@ public final class HistoryPruner {
   private long countedAtBytes;
   private boolean isCutting;
   private long fullMillis;
-  private long shrunkMillis = -DAY_MILLIS;
+  private long shrunkMillis = -TimeUnit.DAYS.toMillis(1);
   private volatile @Nullable String cutTenant;
   private volatile @Nullable String shrinkFailure;
 
@@ -181,8 +179,8 @@ public final class HistoryPruner {
   /** Returns the next deletion, or {@link #GO_ON}, or null if nothing is due. */
   Database.@Nullable Work<KeptSince> plan(Connection connection, long runningMillis)
       throws SQLException {
-    cutTenant = runningMillis - fullMillis < DAY_MILLIS ? cutTenant : null;
-    if (runningMillis - rewoundMillis >= DAY_MILLIS) {
+    cutTenant = runningMillis - fullMillis < TimeUnit.DAYS.toMillis(1) ? cutTenant : null;
+    if (runningMillis - rewoundMillis >= TimeUnit.DAYS.toMillis(1)) {
       rewoundMillis = runningMillis;
       rewind();
     }
@@ -412,7 +410,7 @@ public final class HistoryPruner {
       long fileBytes = pageBytes(sql, "page_count");
       if (fileBytes < bytesMax + bytesMax / 2
           || pageBytes(sql, "freelist_count") < fileBytes / 4
-          || runningMillis - shrunkMillis < DAY_MILLIS) {
+          || runningMillis - shrunkMillis < TimeUnit.DAYS.toMillis(1)) {
         return false;
       }
     }

@@ -1,5 +1,6 @@
 package io.phial.node.logging;
 
+import io.phial.common.Nanos;
 import java.util.HashSet;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -7,7 +8,6 @@ import org.slf4j.Logger;
 /** Limits warnings that clients can trigger to ten per minute. Thread-safe. */
 public final class RateLimitedLog {
   private static final int LINES_MAX = 10;
-  private static final long MINUTE_NANOS = 60_000_000_000L;
 
   private final Logger log;
   private final Set<String> subjects = new HashSet<>();
@@ -25,7 +25,7 @@ public final class RateLimitedLog {
    * @param subject gets one line per minute, so that one client does not hide the others
    */
   public synchronized void warn(String subject, String message, long nowNanos) {
-    if (subjects.isEmpty() || nowNanos - sinceNanos >= MINUTE_NANOS) {
+    if (subjects.isEmpty() || nowNanos - sinceNanos >= Nanos.MINUTE) {
       subjects.clear();
       sinceNanos = nowNanos;
     }

@@ -1,6 +1,6 @@
 package io.phial.node.memory;
 
-import static io.phial.common.Nanos.SECOND;
+import static io.phial.common.Nanos.DAY;
 
 import io.phial.core.memory.Row;
 import io.phial.membership.MemberState;
@@ -25,7 +25,7 @@ public final class RememberedNodes {
   public static final String KIND = "member";
 
   /** Otherwise nodes that crash and come back under new ids would use up the majority. */
-  private static final long ABSENT_NANOS_MAX = 86_400 * SECOND;
+  private static final long ABSENT_NANOS_MAX = DAY;
 
   private final String selfId;
   private final Memory memory;

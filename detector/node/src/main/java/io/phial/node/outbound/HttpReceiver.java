@@ -1,6 +1,7 @@
 package io.phial.node.outbound;
 
 import io.netty.handler.codec.DateFormatter;
+import io.phial.common.Nanos;
 import io.phial.node.config.Url;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -20,7 +21,7 @@ import java.util.concurrent.TimeUnit;
  * redirect. Thread-safe.
  */
 public final class HttpReceiver {
-  private static final long RETRY_AFTER_MILLIS_MAX = 3_600_000;
+  private static final long RETRY_AFTER_MILLIS_MAX = Nanos.HOUR / Nanos.MILLI;
 
   private final Url url;
   private final long timeoutMillis;

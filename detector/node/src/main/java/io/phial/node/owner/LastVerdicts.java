@@ -3,6 +3,7 @@ package io.phial.node.owner;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Verdict;
+import io.phial.common.Nanos;
 import io.phial.core.saved.Evidence;
 import io.phial.core.saved.PastVerdict;
 import java.util.ArrayDeque;
@@ -24,7 +25,7 @@ public final class LastVerdicts {
   /** The tables of all shards together may use the heap's size divided by this. */
   static final int HEAP_DIVISOR = 32;
 
-  private static final long RECENT_MILLIS = 3_600_000;
+  private static final long RECENT_MILLIS = Nanos.HOUR / Nanos.MILLI;
   private static final int SWEPT_AT_ONCE = 512;
 
   /** Heap use apart from the text. */

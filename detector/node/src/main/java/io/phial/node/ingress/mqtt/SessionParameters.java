@@ -1,5 +1,6 @@
 package io.phial.node.ingress.mqtt;
 
+import static io.phial.common.Nanos.HOUR;
 import static io.phial.common.Nanos.SECOND;
 
 /**
@@ -13,7 +14,7 @@ import static io.phial.common.Nanos.SECOND;
  */
 record SessionParameters(boolean isV5, int keepAliveSeconds, int askedSeconds, String profile) {
   private static final double PUNCTUAL = 1.25;
-  private static final long UNWATCHED_NANOS = 3600 * SECOND;
+  private static final long UNWATCHED_NANOS = HOUR;
 
   /**
    * Returns the longest keep-alive that the client may be using. Some libraries ignore the server's
