@@ -288,8 +288,8 @@ final class Agent implements AutoCloseable {
   }
 
   /**
-   * Stops the agent. The program is often stopped at the same time, so keep watching for up to 3 s
-   * to report its exit as LEFT.
+   * Stops the agent. The program is often stopped at the same time, so keep watching for up to
+   * {@link #OUTLIVED_NANOS} to report its exit as LEFT.
    */
   @Override
   public void close() {

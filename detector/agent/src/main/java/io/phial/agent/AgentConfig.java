@@ -8,6 +8,7 @@ import io.phial.protocol.BeatLine;
 import io.phial.protocol.CheckResults;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.ClientTraits;
+import io.phial.protocol.ProtocolTimes;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -210,7 +211,9 @@ record AgentConfig(
               : number(AgentOption.TCP, text(AgentOption.TCP), 1, 65535),
           probe,
           text(AgentOption.PROCESS),
-          probe.host().isEmpty() ? timeout(interval) : duration(AgentOption.TIMEOUT, "10ms", "30s"),
+          probe.host().isEmpty()
+              ? timeout(interval)
+              : duration(AgentOption.TIMEOUT, "10ms", PodProbe.TIMEOUT_SECONDS_MAX + "s"),
           number(AgentOption.FAILURES, text(AgentOption.FAILURES), 1, CheckResults.FAILURES_MAX),
           of(AgentOption.REFUSED, "gone or silent", Reader::gone, true),
           startLimit(interval),
@@ -264,7 +267,7 @@ record AgentConfig(
 
     private Duration startLimit(Duration interval) {
       return text(AgentOption.START_LIMIT).isEmpty()
-          ? Duration.ofMillis(Math.max(120_000, 3 * interval.toMillis()))
+          ? Duration.ofMillis(Math.max(ProtocolTimes.START_MILLIS, 3 * interval.toMillis()))
           : duration(AgentOption.START_LIMIT, "1s", "24h");
     }
 
@@ -285,7 +288,7 @@ record AgentConfig(
       if (text(AgentOption.TIMEOUT).isEmpty()) {
         return interval.compareTo(TIMEOUT_MAX_UNSAID) < 0 ? interval : TIMEOUT_MAX_UNSAID;
       }
-      Duration given = duration(AgentOption.TIMEOUT, "10ms", "30s");
+      Duration given = duration(AgentOption.TIMEOUT, "10ms", PodProbe.TIMEOUT_SECONDS_MAX + "s");
       if (given.compareTo(interval) > 0) {
         refuse(AgentOption.TIMEOUT, "at most --interval, " + DurationText.exact(interval));
       }

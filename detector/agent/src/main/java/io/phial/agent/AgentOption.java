@@ -1,6 +1,9 @@
 package io.phial.agent;
 
+import io.phial.common.DurationText;
+import io.phial.common.Nanos;
 import io.phial.protocol.CheckResults;
+import io.phial.protocol.ProtocolTimes;
 import java.util.Locale;
 
 /** The agent's settings, each with its flag, environment variable, default and help text. */
@@ -37,7 +40,9 @@ enum AgentOption {
   PROCESS("", "Base name of the program, or of one of its arguments, in this PID namespace."),
   TIMEOUT(
       "",
-      "Timeout of each check, 10ms to 30s and at most --interval. Default: 1s, or the"
+      "Timeout of each check, 10ms to "
+          + PodProbe.TIMEOUT_SECONDS_MAX
+          + "s and at most --interval. Default: 1s, or the"
           + " interval if that is shorter."),
   FAILURES(
       Integer.toString(CheckResults.FAILURES),
@@ -50,7 +55,9 @@ enum AgentOption {
   START_LIMIT(
       "",
       "How long the program may take to pass its first check, 1s to 24h. It is UNKNOWN until"
-          + " then, and DEAD afterwards. Default: 2m, or three intervals if that is longer."),
+          + " then, and DEAD afterwards. Default: "
+          + DurationText.exact(ProtocolTimes.START_MILLIS * Nanos.MILLI)
+          + ", or three intervals if that is longer."),
   EXIT_WAIT(
       "",
       "How long to wait after an unannounced exit, 0s to 1m. If the agent is stopped"

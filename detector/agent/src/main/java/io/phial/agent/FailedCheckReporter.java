@@ -2,6 +2,7 @@ package io.phial.agent;
 
 import io.phial.protocol.FailedCheck;
 import io.phial.protocol.FailedCheck.State;
+import io.phial.protocol.ProtocolTimes;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -11,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  * {@link #tell}.
  */
 final class FailedCheckReporter {
-  static final long REPEAT_NANOS = 10_000_000_000L;
 
   private final Predicate<FailedCheck> send;
   private final long limitNanos;
@@ -33,7 +33,8 @@ final class FailedCheckReporter {
   void tell(LivenessReporter.Now now, long nowNanos) {
     FailedCheck check = check(now, nowNanos);
     String news = check == null ? "" : now.lives() + " " + check.state() + " " + check.cause();
-    if (check == null || (news.equals(told) && nowNanos - toldNanos < REPEAT_NANOS)) {
+    if (check == null
+        || (news.equals(told) && nowNanos - toldNanos < ProtocolTimes.FAILED_CHECK_REPEAT_NANOS)) {
       told = news;
     } else if (send.test(check)) {
       told = news;

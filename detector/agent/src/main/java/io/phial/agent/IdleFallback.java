@@ -5,6 +5,7 @@ import io.phial.client.FailedChecks;
 import io.phial.client.Phial;
 import io.phial.protocol.FailedCheck;
 import io.phial.protocol.PodIds;
+import io.phial.protocol.ProtocolTimes;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -46,7 +47,7 @@ final class IdleFallback {
       String problem, AgentConfig config, PrintStream err, long millis)
       throws InterruptedException {
     var unregistered = new RegistrationFailureLog(new Log(err), System.nanoTime());
-    long pauseMillis = FailedCheckReporter.REPEAT_NANOS / 1_000_000;
+    long pauseMillis = ProtocolTimes.FAILED_CHECK_REPEAT_NANOS / 1_000_000;
     for (long waitedMillis = 0; waitedMillis < millis; waitedMillis += pauseMillis) {
       report(problem, config, unregistered);
       Thread.sleep(pauseMillis);

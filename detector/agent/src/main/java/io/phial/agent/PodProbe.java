@@ -1,5 +1,7 @@
 package io.phial.agent;
 
+import io.phial.protocol.BeatCodec;
+import io.phial.protocol.ProtocolTimes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -21,16 +23,19 @@ record PodProbe(String host, boolean isTls, List<String> headers, Duration delay
   private static final Pattern FORM =
       Pattern.compile("(?s)(HTTPS?|TCP) (\\S*) (\\d+) (\\d+) ?(\\S*)\\s*(.*)");
 
-  private static final long START_SECONDS = 120;
-  private static final long START_SECONDS_MAX = 86_400;
-  private static final int TIMEOUT_SECONDS_MAX = 30;
+  /** A failed check can announce no longer wait. */
+  private static final long START_SECONDS_MAX = BeatCodec.SILENCE_MILLIS_MAX / 1_000;
+
+  /** The longest timeout of any check. */
+  static final int TIMEOUT_SECONDS_MAX = 30;
 
   /** Fills in the check, its timeout and the start limit, unless annotations have given them. */
   static PodProbe complete(
       Map<AgentOption, String> texts, Map<String, String> environment, List<String> problems) {
     String start = environment.getOrDefault("POD_START_SECONDS", "");
     if (start.matches("[1-9]\\d{0,17}")) {
-      long seconds = Math.min(START_SECONDS_MAX, START_SECONDS + Long.parseLong(start));
+      long seconds =
+          Math.min(START_SECONDS_MAX, ProtocolTimes.START_MILLIS / 1_000 + Long.parseLong(start));
       texts.replace(AgentOption.START_LIMIT, "", seconds + "s");
     }
     String initial = environment.getOrDefault("POD_READY_SECONDS", "");

@@ -3,7 +3,7 @@ package io.phial.agent;
 import io.phial.client.ConnectionStatus;
 import io.phial.client.access.AccessProblems;
 
-/** Logs each new reason why the agent is not registered, at most once every 30 s. */
+/** Logs each new reason why the agent is not registered, at most once in {@link #PAUSE_NANOS}. */
 final class RegistrationFailureLog {
   private static final long PAUSE_NANOS = 30_000_000_000L;
 

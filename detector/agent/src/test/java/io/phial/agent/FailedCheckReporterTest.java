@@ -1,10 +1,10 @@
 package io.phial.agent;
 
-import static io.phial.agent.FailedCheckReporter.REPEAT_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.agent.LivenessReporter.Now;
 import io.phial.agent.LivenessReporter.Phase;
+import io.phial.protocol.ProtocolTimes;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -41,10 +41,10 @@ class FailedCheckReporterTest {
     reporter.tell(now(Phase.GONE, "exited"), 0);
     isReachable = true;
     reporter.tell(now(Phase.GONE, "exited"), 1);
-    reporter.tell(now(Phase.GONE, "exited"), REPEAT_NANOS);
+    reporter.tell(now(Phase.GONE, "exited"), ProtocolTimes.FAILED_CHECK_REPEAT_NANOS);
     assertThat(sent).hasSize(2);
-    reporter.tell(now(Phase.GONE, "exited"), REPEAT_NANOS + 1);
-    reporter.tell(now(Phase.LEFT, "exited"), 3 * REPEAT_NANOS);
+    reporter.tell(now(Phase.GONE, "exited"), ProtocolTimes.FAILED_CHECK_REPEAT_NANOS + 1);
+    reporter.tell(now(Phase.LEFT, "exited"), 3 * ProtocolTimes.FAILED_CHECK_REPEAT_NANOS);
     assertThat(sent).hasSize(3).containsOnly("state=failed reason=exited");
   }
 

@@ -15,7 +15,9 @@ final class Backoff {
   /** The least delay after a refused token. Another node may already have the new signing key. */
   static final long REFUSED_NANOS = 500_000_000L;
 
-  /** A node that has refused a listed client waits for it until 12 s after the delay. */
+  /**
+   * A node that has refused a listed client waits for it a little longer than this after the delay.
+   */
   private static final long AFTER_REFUSAL_NANOS_MAX = 10_000_000_000L;
 
   private static final long NANOS_MIN = 250_000_000L;
@@ -32,7 +34,8 @@ final class Backoff {
 
   /**
    * Returns the next delay. Nodes pace a storm by asking clients to wait. Without such a request,
-   * the delay is at most an interval (or 2 s), so that clients soon find a cluster that is back.
+   * the delay is at most an interval (or {@link #CAP_NANOS_MIN}), so that clients soon find a
+   * cluster that is back.
    *
    * @param askedNanos the delay that a node asked for, or 0
    */

@@ -2,6 +2,7 @@ package io.phial.client;
 
 import io.phial.client.Statement.Kind;
 import io.phial.protocol.CheckResults;
+import io.phial.protocol.ProtocolTimes;
 import java.util.random.RandomGenerator;
 
 /**
@@ -84,7 +85,10 @@ abstract sealed class Beater permits UdpBeater, TcpBeater, HttpBeater {
     throw new IllegalStateException("manual beats require TCP");
   }
 
-  /** Tries to send a goodbye. {@link #isDone} becomes true within 10 s. */
+  /**
+   * Tries to send a goodbye. {@link #isDone} becomes true within {@link
+   * ProtocolTimes#STATEMENT_NANOS}.
+   */
   final void goodbye(long nowNanos) {
     state(Statement.of(Statement.Kind.GOODBYE, ""), nowNanos);
   }

@@ -61,7 +61,7 @@ record BeaterOptions(
       check(
           intervalNanos <= PhiModel.INTERVAL_NANOS_MAX,
           "interval",
-          "10ms to 7d",
+          "10ms to " + DurationText.exact(PhiModel.INTERVAL_NANOS_MAX),
           DurationText.exact(intervalNanos));
     } else {
       checkInterval("interval", intervalNanos);

@@ -1,5 +1,7 @@
 package io.phial.client;
 
+import io.phial.protocol.ProtocolTimes;
+
 /** Computes connect and ack timeouts for TCP. Not thread-safe. */
 final class ConnectionTimeouts {
   // A disconnected client is soon declared DEAD, so the first round uses a short timeout. If all
@@ -15,13 +17,8 @@ final class ConnectionTimeouts {
   // The minimum TCP retransmission timeout. A lost segment delays all acks behind it.
   private static final long SEGMENT_REPEATED_NANOS = 200_000_000L;
 
-  // TCP retransmits after 200 ms at the earliest, then doubles the delay each time (RFC 6298).
-  // Without an ack by the timeout, the connection counts as broken.
-  private static final long BROKEN_NANOS_MIN = 500_000_000L;
-  private static final long BROKEN_NANOS_MAX = 5_000_000_000L;
-
-  // A node that hangs and one that waits for a takeover look alike. Five attempts fit in 10 s.
-  private static final long STATEMENT_NANOS = 2_000_000_000L;
+  // A node that hangs and one that waits for a takeover look alike. So five attempts must fit.
+  private static final long STATEMENT_NANOS = ProtocolTimes.STATEMENT_NANOS / 5;
 
   private final RoundTripEstimator roundTrip = new RoundTripEstimator();
   private final boolean hasOneAddress;
@@ -86,7 +83,7 @@ final class ConnectionTimeouts {
 
   /** How long a beat may wait for its answer before its connection counts as broken. */
   long brokenNanos(long intervalNanos) {
-    long intervals = Math.min(BROKEN_NANOS_MAX, intervalNanos + intervalNanos / 2);
-    return answerNanos(Math.max(BROKEN_NANOS_MIN, intervals));
+    long intervals = ProtocolTimes.failoverNanos(intervalNanos);
+    return answerNanos(Math.max(ProtocolTimes.FAILOVER_NANOS_MIN, intervals));
   }
 }

@@ -9,10 +9,12 @@ import io.phial.client.access.Credentials;
 import io.phial.client.access.CredentialsBuilder;
 import io.phial.client.access.NodeList;
 import io.phial.common.DurationText;
+import io.phial.protocol.BeatCodec;
 import io.phial.protocol.BeatLine;
 import io.phial.protocol.CheckResults;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.ClientTraits;
+import io.phial.protocol.ProtocolTimes;
 import java.nio.channels.DatagramChannel;
 import java.time.Duration;
 import java.time.Instant;
@@ -70,7 +72,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Phial implements AutoCloseable {
   // Matters only if the beat thread is stuck.
-  private static final long WAIT_NANOS = Statements.REPEAT_NANOS + 2_000_000_000L;
+  private static final long WAIT_NANOS = ProtocolTimes.STATEMENT_NANOS + 2_000_000_000L;
 
   private final String id;
   private final ClientChannel channel;
@@ -186,7 +188,11 @@ public final class Phial implements AutoCloseable {
       throw new IllegalStateException("quietUntil() does not work with manual beats, id=" + id);
     }
     Duration left = Duration.between(Instant.now(), until);
-    check(left.compareTo(Duration.ofDays(1)) <= 0, "until", "at most 24 h from now", until);
+    check(
+        left.compareTo(Duration.ofMillis(BeatCodec.SILENCE_MILLIS_MAX)) <= 0,
+        "until",
+        "at most 24 h from now",
+        until);
     // Use the wall clock, because the monotonic clock stops while a device sleeps.
     long end = left.isNegative() ? 0 : until.toEpochMilli();
     return state(Statement.silence(Kind.QUIET, () -> end - System.currentTimeMillis()));
@@ -255,7 +261,8 @@ public final class Phial implements AutoCloseable {
   public boolean handOver(Duration limit) {
     requireManual();
     boolean fits =
-        limit.compareTo(Duration.ofMillis(10)) >= 0 && limit.compareTo(Duration.ofDays(1)) <= 0;
+        limit.compareTo(Duration.ofMillis(10)) >= 0
+            && limit.compareTo(Duration.ofMillis(BeatCodec.SILENCE_MILLIS_MAX)) <= 0;
     check(fits, "limit", "10ms to 24h", DurationText.exact(limit));
     return state(Statement.silence(Kind.HANDOVER, limit::toMillis));
   }
@@ -641,7 +648,9 @@ public final class Phial implements AutoCloseable {
      * @throws IllegalArgumentException if an option is invalid
      */
     public Phial connect() {
-      boolean isLong = interval != null && interval.compareTo(Duration.ofDays(1)) > 0;
+      boolean isLong =
+          interval != null
+              && interval.compareTo(Duration.ofMillis(ClientIds.INTERVAL_MILLIS_MAX)) > 0;
       boolean wantsTcp = manual || backgroundInterval != null || isLong || usesHttp;
       BeaterOptions options = options(wantsTcp ? Transport.TCP : Transport.UDP, payload);
       ConnectionStatusListener chosen =

@@ -1,6 +1,7 @@
 package io.phial.client;
 
 import io.phial.client.Statement.Kind;
+import io.phial.protocol.ProtocolTimes;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -9,7 +10,6 @@ import org.jspecify.annotations.Nullable;
  * the answer. A new statement replaces the pending one. Not thread-safe.
  */
 final class Statements {
-  static final long REPEAT_NANOS = 10_000_000_000L;
   // A cluster that is down must not hold up every shutdown.
   private static final long UNREACHABLE_NANOS = 1_000_000_000L;
 
@@ -139,14 +139,14 @@ final class Statements {
     if (pending != null && (isOver || nowNanos - wakeAtNanos(nowNanos + 1) >= 0)) {
       fail(tally.problem(), nowNanos);
     }
-    if (isFailureOwed() && nowNanos - begunNanos >= REPEAT_NANOS) {
+    if (isFailureOwed() && nowNanos - begunNanos >= ProtocolTimes.STATEMENT_NANOS) {
       add(Statement.of(Kind.UNHEALTHY, health.why()), nowNanos);
     }
   }
 
   /** Returns the earlier of the given time and that of the next deadline or repetition. */
   long wakeAtNanos(long otherNanos) {
-    long dueNanos = begunNanos + (unreachable ? UNREACHABLE_NANOS : REPEAT_NANOS);
+    long dueNanos = begunNanos + (unreachable ? UNREACHABLE_NANOS : ProtocolTimes.STATEMENT_NANOS);
     return (pending != null || isFailureOwed()) && dueNanos - otherNanos < 0
         ? dueNanos
         : otherNanos;

@@ -2,6 +2,7 @@ package io.phial.client;
 
 import io.phial.Endpoint;
 import io.phial.client.access.AccessProblems;
+import io.phial.protocol.ProtocolTimes;
 import java.time.Duration;
 import java.util.function.Consumer;
 
@@ -35,7 +36,8 @@ final class UnwatchedWarning implements ConnectionStatusListener {
   public void onRefused(Endpoint node, String reason, Duration retryAfter) {
     boolean wasLastAttempt = attemptsLeft > 0 && --attemptsLeft == 0;
     // A node may acknowledge a connection before the owner of its id refuses it.
-    boolean isLasting = retryAfter.compareTo(Duration.ofMinutes(1)) >= 0;
+    boolean isLasting =
+        retryAfter.compareTo(Duration.ofMillis(ProtocolTimes.LASTING_REFUSAL_MILLIS)) >= 0;
     if (!hasWarned && (wasLastAttempt || isLasting || AccessProblems.isRefusal(reason))) {
       hasWarned = true;
       warning.accept(node + ": " + reason);

@@ -1,7 +1,9 @@
 package io.phial.controller;
 
+import io.phial.protocol.BeatCodec;
 import io.phial.protocol.BeatLine;
 import io.phial.protocol.ClientIds;
+import io.phial.protocol.ProtocolTimes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,11 +23,11 @@ import java.util.stream.LongStream;
  */
 record Annotations(
     boolean isAsked, long probeMillis, Map<String, String> values, List<String> problems) {
-  /** The agent's default. It leaves time to pull the image before a startup probe begins. */
-  static final long START_MILLIS = 120_000;
 
   private static final String PREFIX = "phial.io/";
-  private static final long PROBE_SECONDS_MAX = 86_400;
+
+  /** A sidecar waits no longer for its program to start. */
+  private static final long PROBE_SECONDS_MAX = BeatCodec.SILENCE_MILLIS_MAX / 1_000;
 
   /** The chart's admission policy knows these names too. */
   private static final Map<String, Predicate<String>> OWN =
@@ -117,7 +119,7 @@ record Annotations(
 
   /** Returns how long a pod may take to become ready once it has a machine. */
   long startMillis() {
-    return millis("start-limit", START_MILLIS + probeMillis);
+    return millis("start-limit", ProtocolTimes.START_MILLIS + probeMillis);
   }
 
   /** By default, an autoscaler has time to add a machine. */

@@ -3,6 +3,8 @@ package io.phial.controller;
 import static io.phial.client.access.NodeApi.encoded;
 
 import io.phial.client.access.TlsContexts;
+import io.phial.common.DurationText;
+import io.phial.common.Nanos;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.PodIds;
 import java.io.IOException;
@@ -25,6 +27,10 @@ import java.util.stream.Collectors;
 
 /** Calls the nodes over HTTP. Not thread-safe. */
 final class HttpNodes implements Nodes {
+
+  /** The interval that the controller declares for its own beats. */
+  static final long INTERVAL_NANOS = 10 * Nanos.SECOND;
+
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
   private static final int PAGE = 1_000;
 
@@ -58,7 +64,15 @@ final class HttpNodes implements Nodes {
     // If its machine is lost, a successor must be at work in this time to name that as the cause.
     Map<String, String> options =
         new TreeMap<>(
-            Map.of("interval", "10s", "grace", "80s", "machine", machine, "failure", failure));
+            Map.of(
+                "interval",
+                DurationText.exact(INTERVAL_NANOS),
+                "grace",
+                "80s",
+                "machine",
+                machine,
+                "failure",
+                failure));
     options.values().removeIf(String::isEmpty);
     send(failure.isEmpty() ? "PUT" : "DELETE", "clients/" + Reconciler.ID + "/beat", options, "");
   }

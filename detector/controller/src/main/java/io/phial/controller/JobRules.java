@@ -4,6 +4,7 @@ import io.phial.common.DurationText;
 import io.phial.common.Nanos;
 import io.phial.controller.Workload.CronJob;
 import io.phial.controller.Workload.Job;
+import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Cron;
 import io.phial.core.spec.Schedule;
 import java.util.ArrayList;
@@ -21,7 +22,6 @@ import java.util.TreeMap;
  */
 final class JobRules {
   private static final long BACKSTOP_GRACE_NANOS = Nanos.DAY;
-  private static final long BACKSTOP_RUN_NANOS = 31 * BACKSTOP_GRACE_NANOS;
   private static final long GRACE_MILLIS = 300_000;
   private static final long RUN_MILLIS = Nanos.HOUR / Nanos.MILLI;
 
@@ -68,8 +68,9 @@ final class JobRules {
   /** Throws {@link IllegalArgumentException} if Phial cannot read a CronJob's schedule. */
   static Schedule schedule(Workload job) {
     return job instanceof CronJob cron && !cron.runsOnlyByHand()
-        ? new Schedule(cron.schedule(), cron.zone(), 0, BACKSTOP_GRACE_NANOS, BACKSTOP_RUN_NANOS)
-        : new Schedule("", "", 0, BACKSTOP_GRACE_NANOS, BACKSTOP_RUN_NANOS);
+        ? new Schedule(
+            cron.schedule(), cron.zone(), 0, BACKSTOP_GRACE_NANOS, ClientSpec.JOB_NANOS_MAX)
+        : new Schedule("", "", 0, BACKSTOP_GRACE_NANOS, ClientSpec.JOB_NANOS_MAX);
   }
 
   /** Returns a schedule in the words in which the nodes list it. */

@@ -1,6 +1,7 @@
 package io.phial.controller;
 
 import io.fabric8.kubernetes.client.Config;
+import io.phial.common.Nanos;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.PodIds;
 import java.io.IOException;
@@ -19,7 +20,9 @@ public final class Main {
   private static final Logger LOG = LoggerFactory.getLogger(Main.class);
   private static final long REST_MILLIS = 2_000;
   private static final long PASS_NANOS = TimeUnit.SECONDS.toNanos(8);
-  private static final long BEAT_NANOS = TimeUnit.SECONDS.toNanos(8);
+
+  /** A beat that is due may have to wait for one more rest. */
+  private static final long BEAT_NANOS = HttpNodes.INTERVAL_NANOS - REST_MILLIS * Nanos.MILLI;
 
   /** An API server that restarts is back within this time. */
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(45);

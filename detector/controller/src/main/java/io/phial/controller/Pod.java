@@ -1,6 +1,8 @@
 package io.phial.controller;
 
+import io.phial.common.Nanos;
 import io.phial.protocol.PodIds;
+import io.phial.protocol.ProtocolTimes;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -44,9 +46,6 @@ record Pod(
 
   /** The kubelet first calls a pod unready when it starts it, or a moment later. */
   private static final long FIRST_STATUS_MILLIS = 5_000;
-
-  /** The kubelet no longer counts a container as looping once it has run for this long. */
-  private static final long STEADY_MILLIS = 600_000;
 
   /**
    * The end of a container that has failed.
@@ -148,7 +147,9 @@ record Pod(
         .filter(
             crash ->
                 crash.exitCode != 0
-                    || (mustRunOn && crash.isRepeated() && crash.ranMillis < STEADY_MILLIS))
+                    || (mustRunOn
+                        && crash.isRepeated()
+                        && crash.ranMillis < ProtocolTimes.CRASH_LOOP_RESET_NANOS / Nanos.MILLI))
         .max(Comparator.comparingLong(Crash::atMillis))
         .orElse(null);
   }

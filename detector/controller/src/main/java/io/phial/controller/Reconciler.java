@@ -11,6 +11,7 @@ import io.phial.core.spec.Schedule;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.PodIds;
+import io.phial.protocol.ProtocolTimes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -192,7 +193,7 @@ final class Reconciler {
       boolean isReturning =
           stored.containsKey(id)
               && !pod.isReady()
-              && nowMillis - machine.changedMillis() < Annotations.START_MILLIS;
+              && nowMillis - machine.changedMillis() < ProtocolTimes.START_MILLIS;
       if (!pod.machine().isEmpty() && (machine.isReady() ? isReturning : !machine.isCordoned())) {
         String name = PodIds.shortened(machine.name(), ClientTraits.ZONE_CHARS_MAX);
         groups.put(id, Map.of("min", "1", "live", "1", "machine", name));

@@ -47,7 +47,6 @@ final class Joiner {
   private static final MisconfigurationReport.Names NAMES =
       new MisconfigurationReport.Names(
           "the key", "the cluster's name", "the key", "id", "the seeds", "the port");
-  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration ROSTER_WAIT = Duration.ofSeconds(2);
   private static final long POLL_MILLIS = 20;
   private static final long CLOSE_SECONDS = 10;
@@ -185,7 +184,7 @@ final class Joiner {
             SealKind.SEALED,
             keys,
             address.bind(),
-            IDLE_TIMEOUT);
+            Duration.ofNanos(GossipLoop.IDLE_NANOS));
     // A member keeps no incarnation on a disk, and may join twice within a second.
     GossipLoop loop = new GossipLoop(setup, self, System.currentTimeMillis(), problems, list);
     Future<?> listening = vertx.deployVerticle(loop);

@@ -33,8 +33,8 @@ final class MemberList implements GossipLoop.Listener {
 
   static final String STOPPED = "this member's gossip has stopped, as it does when memory runs out";
 
-  /** Gossip gives a snapshot every second. */
-  private static final long LATE_NANOS = 2 * Nanos.SECOND;
+  /** Gossip has skipped a snapshot after this time. */
+  private static final long LATE_NANOS = 2 * GossipLoop.SNAPSHOT_NANOS;
 
   private static final long PATIENCE_NANOS = 3 * Nanos.SECOND;
 

@@ -32,6 +32,7 @@ import io.phial.node.routing.ReportSink;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.phial.node.store.NodeBus;
 import io.phial.node.view.SlotOwners;
+import io.phial.protocol.ClientIds;
 import io.phial.protocol.SessionMasterSecret;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -59,7 +60,11 @@ final class Ingresses {
   private static final Duration ASK = Duration.ofMillis(500);
   private static final long BEAT_GAP_NANOS = 2_000_000;
   private static final int OTHERS_MAX = 8;
-  private static final Duration TCP_IDLE = Duration.ofHours(25);
+
+  /** A connection must stay open between two beats of the longest interval. */
+  private static final Duration TCP_IDLE =
+      Duration.ofMillis(ClientIds.INTERVAL_MILLIS_MAX).plusHours(1);
+
   private static final int TCP_ERRORS_MAX = 8;
 
   /** A TCP connection without a heartbeat is closed after this time. */

@@ -45,7 +45,7 @@ public final class AlertTable {
   static final long GATHER_MILLIS_MAX = 15_000;
 
   /** An alert closes after this much health, unless its subject has relapsed. */
-  static final long FIRST_STEADY_MILLIS = 30_000;
+  public static final long FIRST_STEADY_MILLIS = 30_000;
 
   private static final long CLOCK_NOISE_MILLIS = 5;
 
@@ -53,7 +53,7 @@ public final class AlertTable {
   private static final long JOIN_MILLIS_MAX = 60_000;
 
   /** An alert ends if none of its clients has been listed for this long. */
-  static final long UNLISTED_MILLIS_MAX = 7 * Nanos.DAY / Nanos.MILLI;
+  public static final long UNLISTED_MILLIS_MAX = 7 * Nanos.DAY / Nanos.MILLI;
 
   static final long CLOSED_MILLIS_MAX = Nanos.DAY / Nanos.MILLI;
   static final int CLOSED_MAX = 250;

@@ -1,8 +1,10 @@
 package io.phial.core.alert;
 
 import io.phial.common.FairShares;
+import io.phial.common.Nanos;
 import io.phial.common.Xxh64;
 import io.phial.core.alert.Alert.Basis;
+import io.phial.core.blind.BlindPeriods;
 import io.phial.core.blind.Blindness;
 import io.phial.protocol.ClientIds;
 import java.util.ArrayList;
@@ -33,10 +35,11 @@ public final class Notifier {
   public static final long CHAT_GAP_MILLIS = 30_000;
 
   /**
-   * A client is overdue 45 s after its deadline. The rest of the promised minute is for this pause,
-   * and for a last beat that an overloaded node has read late.
+   * Once a client is overdue, the rest of the promised time is for this pause, and for a last beat
+   * that an overloaded node has read late.
    */
-  private static final long OVERDUE_GAP_MILLIS = 5_000;
+  private static final long OVERDUE_GAP_MILLIS =
+      (BlindPeriods.ALERT_PROMISE_NANOS - BlindPeriods.PATIENCE_NANOS) / 3 / Nanos.MILLI;
 
   private static final long REPEAT_MILLIS = 60_000;
 
@@ -44,9 +47,6 @@ public final class Notifier {
    * News waits this long at most for a receiver that is back, unless the receiver asks for more.
    */
   private static final long BACKOFF_MILLIS_MAX = 15_000;
-
-  /** The time within which an alert is promised. */
-  private static final long PROMISE_MILLIS = 60_000;
 
   private static final int FAILURES_OF_A_PROBLEM = 5;
   private static final int MIRRORED_PER_REQUEST_MAX = 200;
@@ -202,7 +202,7 @@ public final class Notifier {
       failures = 0;
       return List.of();
     }
-    if (notBeforeMillis > nowMillis + PROMISE_MILLIS) {
+    if (notBeforeMillis > nowMillis + BlindPeriods.ALERT_PROMISE_NANOS / Nanos.MILLI) {
       // A receiver that asks for a long wait hears nothing for as long as one that keeps failing.
       failures = Math.max(failures, FAILURES_OF_A_PROBLEM);
     }
@@ -473,7 +473,7 @@ public final class Notifier {
     notBeforeMillis = nowMillis + Math.max(backoffMillis, retryAfterMillis);
     failures++;
     if (!hasFailed) {
-      holdUntilMillis = nowMillis + PROMISE_MILLIS;
+      holdUntilMillis = nowMillis + BlindPeriods.ALERT_PROMISE_NANOS / Nanos.MILLI;
     }
     hasFailed = true;
     sending = null;

@@ -1,6 +1,7 @@
 package io.phial.core.blind;
 
 import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.MINUTE;
 import static io.phial.common.Nanos.SECOND;
 
 import io.phial.common.Nanos;
@@ -17,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * {@code Shard.blindness}, so no delay goes untold. Use it only on the shard's thread.
  */
 public final class BlindPeriods {
-  /** Streams tick every 250 ms, so a shorter lag is normal. */
+
+  /** A shorter lag of reports is normal. */
   public static final long LATE_NANOS = 500 * MILLI;
 
   /**
@@ -26,11 +28,14 @@ public final class BlindPeriods {
    */
   public static final long WAIT_NANOS_MAX = 15 * SECOND;
 
+  /** An alert is promised within this time of a deadline, even if the verdict must wait. */
+  public static final long ALERT_PROMISE_NANOS = MINUTE;
+
   /**
-   * Blind time becomes a {@link Blindness} after this long. The rest of the promised minute is for
+   * Blind time becomes a {@link Blindness} after this long. The rest of the promised time is for
    * the alert to reach its receiver.
    */
-  public static final long PATIENCE_NANOS = 45_000_000_000L;
+  public static final long PATIENCE_NANOS = ALERT_PROMISE_NANOS - 15 * SECOND;
 
   /** The length of the period that begins when most services fall silent together. */
   public static final long CROWD_NANOS = 15 * SECOND;

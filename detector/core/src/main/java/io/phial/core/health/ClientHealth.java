@@ -11,6 +11,7 @@ import io.phial.core.shard.Shard;
 import io.phial.core.shard.VerdictChange;
 import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.ClientIds;
+import io.phial.protocol.ProtocolTimes;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -35,10 +36,10 @@ public final class ClientHealth {
   private static final long MACHINE_NANOS_MIN = 30 * Nanos.SECOND;
 
   /**
-   * An agent repeats a failed check every 10 s. Its program is still there if checks have come for
-   * this long, without such a pause. The agent of a pod that is being deleted stops sooner.
+   * A program is still there if its agent has repeated failed checks for this long, without such a
+   * pause. Two repeats in a row may be lost. The agent of a pod that is being deleted stops sooner.
    */
-  private static final long CHECKS_NANOS = 35 * Nanos.SECOND;
+  private static final long CHECKS_NANOS = ProtocolTimes.FAILED_CHECK_REPEAT_NANOS * 7 / 2;
 
   private record FailedChecks(long firstNanos, long lastNanos) {}
 

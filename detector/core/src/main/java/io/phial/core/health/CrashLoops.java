@@ -1,8 +1,8 @@
 package io.phial.core.health;
 
 import io.phial.common.FairShares;
-import io.phial.common.Nanos;
 import io.phial.protocol.ClientIds;
+import io.phial.protocol.ProtocolTimes;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,9 +19,6 @@ import java.util.stream.Stream;
 final class CrashLoops {
   static final int ENTRIES_MAX = 4096;
   private static final int CRASHES_MIN = 3;
-
-  /** Twice the longest delay before Kubernetes restarts a container. */
-  private static final long STEADY_NANOS = 600 * Nanos.SECOND;
 
   private record Crashes(long count, long run, long lastNanos, boolean isCertain) {}
 
@@ -72,7 +69,8 @@ final class CrashLoops {
 
   /** Forgets the clients that are steady or gone, and updates {@link #ids}. */
   void sweep(Predicate<String> isHere, long nowNanos) {
-    byId.values().removeIf(crashes -> nowNanos - crashes.lastNanos > STEADY_NANOS);
+    byId.values()
+        .removeIf(crashes -> nowNanos - crashes.lastNanos > ProtocolTimes.CRASH_LOOP_RESET_NANOS);
     ids =
         FairShares.keep(
             looping().filter(isHere).toList(), ClientIds::tenant, ClientHealth.RESTARTING_MAX);

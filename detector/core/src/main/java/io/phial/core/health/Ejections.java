@@ -21,8 +21,12 @@ import org.jspecify.annotations.Nullable;
  * else when its grant expires.
  */
 public final class Ejections {
-  /** The kubelet and the proxies then need up to 2 s, so any excess ends within 10 s. */
-  public static final long GRANT_NANOS = 8 * Nanos.SECOND;
+
+  /** If too many pods are ejected because others went away, that ends within this time. */
+  private static final long EXCESS_NANOS_MAX = 10 * Nanos.SECOND;
+
+  /** After a grant has expired, the kubelet and the proxies need up to 2 s to take the pod back. */
+  public static final long GRANT_NANOS = EXCESS_NANOS_MAX - 2 * Nanos.SECOND;
 
   /** A pod that has not asked for this long may be gone. */
   private static final long ASKING_NANOS = 3 * Nanos.SECOND;

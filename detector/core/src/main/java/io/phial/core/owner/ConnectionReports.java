@@ -11,15 +11,13 @@ import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
-import io.phial.core.routing.Router;
 import io.phial.core.routing.StallWatch;
 import io.phial.core.shard.Shard;
+import io.phial.core.shard.ShardOptions;
 import io.phial.core.spec.ClientSpec;
 
 /** Applies the openings and ends of connections. The youngest connection speaks for its client. */
 final class ConnectionReports extends ReportRules {
-  /** How recent a connection's last beat must be to count, if the client declared no interval. */
-  private static final long UNDECLARED_NANOS = 30 * SECOND;
 
   private final RunReports runs;
 
@@ -48,7 +46,8 @@ final class ConnectionReports extends ReportRules {
     long intervalNanos = known != null ? known.intervalNanos() : spec.intervalNanos();
     long recentNanos =
         Math.min(
-            Router.AGE_NANOS_MAX, SECOND + (intervalNanos > 0 ? intervalNanos : UNDECLARED_NANOS));
+            Report.AGE_NANOS_MAX,
+            SECOND + (intervalNanos > 0 ? intervalNanos : ShardOptions.UNDECLARED_INTERVAL_NANOS));
     // One node reads its connections in the order of their age, even after a stall.
     boolean isNextAtSameNode =
         rival != null
@@ -81,7 +80,7 @@ final class ConnectionReports extends ReportRules {
     boolean mustBeRecent = open.isRepeat() && !isUnsaved;
     Gravity gravity = !wasConnected || isRun ? Gravity.CHANGE : Gravity.BEAT;
     boolean isNews =
-        nowNanos - delivery.earliestNanos() <= (mustBeRecent ? recentNanos : Router.AGE_NANOS_MAX)
+        nowNanos - delivery.earliestNanos() <= (mustBeRecent ? recentNanos : Report.AGE_NANOS_MAX)
             && !senders.isOutdated(delivery, gravity, row, nowNanos);
     // A connection that the client has not left speaks for it, however long it has been silent.
     boolean isKept =

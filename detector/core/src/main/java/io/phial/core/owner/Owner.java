@@ -17,7 +17,6 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
-import io.phial.core.routing.Router;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.Evidence;
 import io.phial.core.saved.PastVerdict;
@@ -1019,7 +1018,7 @@ public final class Owner {
     }
     if (!isFenced(nowNanos)) {
       saveTimings(lost, nowNanos);
-      if (isImpaired && shard.blind().wasInMinorityAfter(nowNanos - Router.AGE_NANOS_MAX)) {
+      if (isImpaired && shard.blind().wasInMinorityAfter(nowNanos - Report.AGE_NANOS_MAX)) {
         shard.versions().forEachIn(lost, row -> saveLastBeat(row, nowNanos));
       }
     }
@@ -1244,9 +1243,9 @@ public final class Owner {
       long statedNanos = ClientRecord.nanosSince(record.statedEpochMillis(), epochMillis);
       long decidedNanos =
           ClientRecord.nanosSince(last == null ? 0 : last.atEpochMillis(), epochMillis);
-      if (statedNanos < Router.AGE_NANOS_MAX) {
+      if (statedNanos < Report.AGE_NANOS_MAX) {
         precedence.onRestored(record.spec().id(), nowNanos - statedNanos);
-      } else if (record.verdict() == Verdict.DEAD && decidedNanos < Router.AGE_NANOS_MAX) {
+      } else if (record.verdict() == Verdict.DEAD && decidedNanos < Report.AGE_NANOS_MAX) {
         precedence.onDeath(record.spec().id(), nowNanos - decidedNanos);
       }
     }

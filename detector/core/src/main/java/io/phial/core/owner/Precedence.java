@@ -3,9 +3,9 @@ package io.phial.core.owner;
 import static io.phial.common.Nanos.MILLI;
 
 import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Report;
 import io.phial.core.report.Report.Run.Step;
 import io.phial.core.report.Sender;
-import io.phial.core.routing.Router;
 import io.phial.core.routing.StallWatch;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -196,11 +196,11 @@ final class Precedence {
 
   void expire(long nowNanos) {
     Iterator<Entry> oldest = entries.values().iterator();
-    while (oldest.hasNext() && nowNanos - oldest.next().atNanos > Router.AGE_NANOS_MAX) {
+    while (oldest.hasNext() && nowNanos - oldest.next().atNanos > Report.AGE_NANOS_MAX) {
       oldest.remove();
     }
     Iterator<Long> ends = endedNanos.values().iterator();
-    while (ends.hasNext() && nowNanos - ends.next() > Router.AGE_NANOS_MAX) {
+    while (ends.hasNext() && nowNanos - ends.next() > Report.AGE_NANOS_MAX) {
       ends.remove();
     }
   }

@@ -6,7 +6,6 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
-import io.phial.core.routing.Router;
 import io.phial.core.shard.SessionAllocator;
 import io.phial.core.shard.Shard;
 import io.phial.core.spec.Profiles;
@@ -85,7 +84,7 @@ final class ReportHandler {
       return isJob && !isOneRun(open)
           ? Reply.Refused.IS_JOB
           : connections.onOpen(delivery, open, row, isJob, mayBeKnown, nowNanos);
-    } else if (nowNanos - delivery.earliestNanos() > Router.AGE_NANOS_MAX
+    } else if (nowNanos - delivery.earliestNanos() > Report.AGE_NANOS_MAX
         // However old its end is, a connection does not come back.
         && !(report instanceof Report.Closed && senders.isFromHolder(delivery, row))) {
       return Status.OUTDATED;

@@ -10,7 +10,6 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Report.Run.Step;
-import io.phial.core.routing.Router;
 import io.phial.core.shard.Shard;
 import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.FailedCheck;
@@ -87,7 +86,7 @@ final class RunReports extends ReportRules {
   private boolean hasJustReported(int row, long nowNanos) {
     long silenceNanos = shard.silenceNanos(row, nowNanos);
     return precedence.statementAgeNanos(shard.id(row), nowNanos) >= 0
-        || (silenceNanos != Shard.SILENCE_UNKNOWN && silenceNanos < Router.AGE_NANOS_MAX);
+        || (silenceNanos != Shard.SILENCE_UNKNOWN && silenceNanos < Report.AGE_NANOS_MAX);
   }
 
   /** A plain beat is a successful run, and declares nothing. */

@@ -1,5 +1,6 @@
 package io.phial.core.report;
 
+import io.phial.common.Nanos;
 import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.CallResult;
 import io.phial.protocol.CheckResults;
@@ -14,6 +15,9 @@ import java.util.List;
  * access node keeps it until the owner has applied it and the store has it.
  */
 public sealed interface Report {
+  /** A report that is older than this is dropped, at its access node and at the owner. */
+  long AGE_NANOS_MAX = Nanos.MINUTE;
+
   /** The slot of a report that is about no single client. */
   int NO_SLOT = -1;
 
@@ -109,13 +113,10 @@ public sealed interface Report {
       return protocol.equals(HTTP_SERVICE) ? "http" : protocol;
     }
 
-    /** An access node keeps a report for this long. */
-    private static final long KEPT_NANOS = 60_000_000_000L;
-
     /** Also true if the next beat would come too late to repair the loss of this one. */
     @Override
     public boolean isKept() {
-      return quietMillis > 0 || spec.hasTimeout() || spec.intervalNanos() >= KEPT_NANOS;
+      return quietMillis > 0 || spec.hasTimeout() || spec.intervalNanos() >= AGE_NANOS_MAX;
     }
   }
 

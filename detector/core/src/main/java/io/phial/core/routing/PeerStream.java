@@ -1,9 +1,9 @@
 package io.phial.core.routing;
 
-import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
 
 import io.phial.common.MalformedFrameException;
+import io.phial.core.blind.BlindPeriods;
 import io.phial.core.report.Message;
 import io.phial.core.report.MessageCodec;
 import io.phial.membership.wire.StreamPacket;
@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
  * gives each report an age without any agreement on the time of day.
  */
 final class PeerStream {
-  static final long TICK_NANOS = 250 * MILLI;
+
+  /** The pause between two ticks must not look like a lag. */
+  static final long TICK_NANOS = BlindPeriods.LATE_NANOS / 2;
+
   private static final long RESEND_NANOS = SECOND;
 
   /** A detour lasts at least this long, so that a lossy link does not end it at once. */

@@ -21,6 +21,7 @@ import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.StreamPacket;
 import io.phial.protocol.ClientIds;
+import io.phial.protocol.ProtocolTimes;
 import io.phial.protocol.RegistrationMessage;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -46,9 +47,6 @@ public final class Router {
   /** Call {@link #flush} at least this often, unless the router {@linkplain #isIdle is idle}. */
   public static final long TICK_NANOS = 50 * MILLI;
 
-  /** A report that is older than this is dropped, here and at the owner. */
-  public static final long AGE_NANOS_MAX = 60 * SECOND;
-
   /** How long a report that is not kept waits for its answer. */
   public static final long ANSWER_NANOS = 2 * SECOND;
 
@@ -60,7 +58,10 @@ public final class Router {
   public static final Reply.Refused BUSY = new Reply.Refused(UNDELIVERED, "busy", 1_000);
 
   private static final Reply.Refused STARTING = new Reply.Refused(UNDELIVERED, "starting", 500);
-  private static final long CONFIRMATION_NANOS = 8 * SECOND;
+
+  /** How long a kept report waits for its answer. Its client must still be listening then. */
+  public static final long CONFIRMATION_NANOS = ProtocolTimes.STATEMENT_NANOS * 4 / 5;
+
   private static final long RETRY_NANOS = 250 * MILLI;
   private static final int REPEATED_OPENS_PER_TICK = 2_000;
 
@@ -329,8 +330,9 @@ public final class Router {
   }
 
   /**
-   * Sends a report and calls the handler once: with the owner's reply, or with a refusal after 2 s.
-   * A report that {@linkplain Report#isKept is kept} gets 8 s, and is still sent after that.
+   * Sends a report and calls the handler once: with the owner's reply, or with a refusal after
+   * {@link #ANSWER_NANOS}. A report that {@linkplain Report#isKept is kept} gets {@link
+   * #CONFIRMATION_NANOS}, and is still sent after that.
    */
   public void request(Report report, long waitedNanos, Consumer<Reply> handler, long nowNanos) {
     RoutedConnection connection = connections.of(report.from());
@@ -401,7 +403,10 @@ public final class Router {
     }
   }
 
-  /** Asks one node. The handler gets a refusal if that node is gone or takes over 8 s. */
+  /**
+   * Asks one node. The handler gets a refusal if that node is gone or takes over {@link
+   * #CONFIRMATION_NANOS}.
+   */
   public void ask(String node, Report.ForNode report, Consumer<Reply> handler, long nowNanos) {
     Request request = newRequest(report, 0, node, handler, nowNanos);
     transmit(request, nowNanos);
@@ -626,7 +631,8 @@ public final class Router {
         delivery.waitedNanos() > StallWatch.STALL_NANOS
             && request.wasSent
             && request.sentTo == null;
-    return isSpent || ageNanos >= (delivery.report().isKept() ? AGE_NANOS_MAX : ANSWER_NANOS);
+    return isSpent
+        || ageNanos >= (delivery.report().isKept() ? Report.AGE_NANOS_MAX : ANSWER_NANOS);
   }
 
   private void announceConnections(long nowNanos) {

@@ -2,6 +2,8 @@ package io.phial.core.routing;
 
 import static io.phial.common.Nanos.MILLI;
 
+import io.phial.protocol.ProtocolTimes;
+
 /**
  * Tells from the ticks of an event loop how long input may have waited in its sockets. One thread
  * ticks; any thread may ask.
@@ -11,7 +13,7 @@ public final class StallWatch {
   public static final long TICK_NANOS = 200 * MILLI;
 
   /** Just below the shortest time after which a client gives up and tries another node. */
-  public static final long STALL_NANOS = 450 * MILLI;
+  public static final long STALL_NANOS = ProtocolTimes.FAILOVER_NANOS_MIN * 9 / 10;
 
   /** Old input keeps coming for a while: connections must be accepted before they are read. */
   private static final long DRAIN_NANOS = 1_000 * MILLI;

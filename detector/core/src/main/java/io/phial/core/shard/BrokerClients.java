@@ -29,8 +29,11 @@ public final class BrokerClients {
   /** How long the next message may take if the interval is unknown or was learned wrongly. */
   static final long AWAITED_NANOS = LEARNED_NANOS_MAX + HOUR;
 
-  /** Confirmations come four times a second. A longer gap than this means that something hung. */
-  private static final long GAP_NANOS_MAX = 1_000 * MILLI;
+  /** How often a node asks the broker to confirm that its messages arrive. */
+  public static final int CONFIRMATION_MILLIS = 250;
+
+  /** A longer gap between confirmations means that something hung. */
+  private static final long GAP_NANOS_MAX = 4 * CONFIRMATION_MILLIS * MILLI;
 
   /** A pause within this share of the interval is regular. */
   static final double TOLERANCE = 0.1;

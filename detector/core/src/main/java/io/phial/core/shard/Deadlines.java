@@ -12,6 +12,7 @@ import io.phial.core.blind.BlindTime;
 import io.phial.core.rows.RowStorage;
 import io.phial.core.spec.Profile;
 import io.phial.phi.PhiModel;
+import io.phial.protocol.ProtocolTimes;
 import java.util.List;
 
 /**
@@ -27,9 +28,6 @@ final class Deadlines {
 
   /** A client whose first beats got no answer leaves again within this time. */
   private static final long SETTLED_NANOS = 2 * SECOND;
-
-  /** The failover rules let a client wait 1.5 intervals for an answer, up to this time. */
-  private static final long ANSWER_NANOS_MAX = 5 * SECOND;
 
   /** A minority may not know how many nodes it lacks. This allows for a cluster of five. */
   private static final int SILENT_NODES_OF_A_MINORITY = 4;
@@ -188,7 +186,7 @@ final class Deadlines {
   /** A client that connects again may first wait for each node that does not answer. */
   BlindPeriod detour(long closedNanos, long intervalNanos) {
     int nodes = periods.wasInMinorityAfter(closedNanos) ? SILENT_NODES_OF_A_MINORITY : 1;
-    long untilNanos = closedNanos + nodes * Math.min(intervalNanos * 3 / 2, ANSWER_NANOS_MAX);
+    long untilNanos = closedNanos + nodes * ProtocolTimes.failoverNanos(intervalNanos);
     return new BlindPeriod(
         BlindCause.NODE_LOST, Scope.RECONNECTING, closedNanos, untilNanos, untilNanos);
   }

@@ -1,6 +1,7 @@
 package io.phial.core.shard;
 
 import static io.phial.common.Bounds.check;
+import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
 
 import io.phial.core.spec.Profile;
@@ -40,6 +41,13 @@ public record ShardOptions(
     long deadRetentionNanos,
     List<Profile> profiles,
     long silenceNanosMax) {
+
+  /** The tick of a node's shards. */
+  public static final long TICK_NANOS = 10 * MILLI;
+
+  /** The interval that a node assumes for a client that declares none. */
+  public static final long UNDECLARED_INTERVAL_NANOS = 30 * SECOND;
+
   private static final int CLIENTS_MAX = 50_000_000;
   private static final double PHI_MAX = 16;
 
@@ -85,18 +93,18 @@ public record ShardOptions(
     return new Profiles(first, profiles);
   }
 
-  /** The defaults: 1 M clients, 10 ms ticks, SUSPECT at phi 4, DEAD at phi 8 and 4 intervals. */
+  /** The defaults: 1 M clients, SUSPECT at phi 4, DEAD at phi 8 and 4 intervals. */
   public static ShardOptions defaults() {
     return new ShardOptions(
         1_000_000,
-        SECOND / 100,
+        TICK_NANOS,
         SECOND / 4,
         4,
         8,
         4,
-        2 * SECOND,
+        SilenceLimits.FLOOR_NANOS_MIN,
         3 * SECOND,
-        30 * SECOND,
+        UNDECLARED_INTERVAL_NANOS,
         600 * SECOND,
         List.of(),
         Profile.SILENCE_NANOS_MAX);

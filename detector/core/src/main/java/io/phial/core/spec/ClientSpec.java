@@ -2,6 +2,7 @@ package io.phial.core.spec;
 
 import io.phial.Transport;
 import io.phial.common.Nanos;
+import io.phial.protocol.ClientIds;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +43,7 @@ public record ClientSpec(
   public static final int ZONE_CHARS_MAX = 64;
 
   /** The longest grace and run time of a job, and the longest interval that it declares. */
-  public static final long JOB_NANOS_MAX = 31 * 86_400_000_000_000L;
+  public static final long JOB_NANOS_MAX = ClientIds.JOB_MILLIS_MAX * Nanos.MILLI;
 
   /** Limits a run of a job that has no schedule and declares nothing else. */
   private static final long UNSCHEDULED_GRACE_NANOS = Nanos.DAY;

@@ -56,7 +56,7 @@ public record Profile(
   public static final long SILENCE_NANOS_MAX = 2 * ClientSpec.JOB_NANOS_MAX;
 
   /** The default of {@code clients.silence-max}. */
-  private static final long USUAL_NANOS_MAX = 2 * Nanos.DAY;
+  public static final long USUAL_NANOS_MAX = 2 * Nanos.DAY;
 
   private static final double PHI_MAX = 16;
 

@@ -3,6 +3,7 @@ package io.phial.membership.net;
 import io.netty.channel.Channel;
 import io.phial.Endpoint;
 import io.phial.common.MalformedFrameException.Kind;
+import io.phial.common.Nanos;
 import io.phial.membership.MemberState;
 import io.phial.membership.gossip.GossipActions;
 import io.phial.membership.gossip.GossipOptions;
@@ -45,8 +46,11 @@ public final class GossipLoop extends VerticleBase {
   /** Maximum number of connections from other nodes. */
   public static final int CONNECTIONS_MAX = 1_024;
 
+  /** A connection between members is closed after this time without traffic. */
+  public static final long IDLE_NANOS = Nanos.MINUTE;
+
   /** Maximum age of a snapshot's statistics. Verdicts are published immediately. */
-  private static final long SNAPSHOT_NANOS = 1_000_000_000L;
+  public static final long SNAPSHOT_NANOS = 1_000_000_000L;
 
   /**
    * The current membership state.

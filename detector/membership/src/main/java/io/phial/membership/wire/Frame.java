@@ -74,7 +74,7 @@ public sealed interface Frame permits Frame.Spoken, Frame.ShortBeat, Frame.Hello
       List<Rumour> rumours)
       implements Frame {
     /** Maximum encodable hold time. Longer times are clamped. */
-    public static final long HOLD_NANOS_MAX = 0xFFFFL * 64_000;
+    public static final long HOLD_NANOS_MAX = 0xFFFFL * FrameBodyCodec.HOLD_UNIT_NANOS;
 
     /** Returns the short name for a node's incarnation. */
     public static int life(Speaker speaker) {

@@ -47,7 +47,7 @@ final class FrameBodyCodec {
   private static final int SHORT_RUMOURS = 0x40;
   private static final int SHORT_ECHO = 0x20;
   private static final int SHORT_WANTED = 0x10;
-  private static final long HOLD_UNIT_NANOS = 64_000;
+  static final long HOLD_UNIT_NANOS = 64_000;
 
   private static final int HEALTH_MAX = 15;
   private static final int HAS_ECHO = 0x10;

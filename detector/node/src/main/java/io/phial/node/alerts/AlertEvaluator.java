@@ -46,8 +46,11 @@ public final class AlertEvaluator {
   /** Messages wait this long for a live node's facts. While the store is away, none comes. */
   private static final long COMPARE_NANOS = 10 * Nanos.SECOND;
 
+  /** The time between two ticks. */
+  public static final long TICK_MILLIS = 1_000;
+
   /** Ticks that are further apart mean that this node stood still, and another may have sent. */
-  private static final long STALL_NANOS = 2 * Nanos.SECOND;
+  private static final long STALL_NANOS = 2 * TICK_MILLIS * Nanos.MILLI;
 
   /** A node that stood in during a stall needs this long to notice its end, and to hand over. */
   private static final long HANDOVER_NANOS = 3 * Nanos.SECOND;

@@ -41,7 +41,6 @@ public final class AlertService {
   private static final Logger LOG = LoggerFactory.getLogger(AlertService.class);
   private static final String RETIRE = "alert-retire";
   private static final String WAKE = "alert-wake";
-  private static final long TICK_MILLIS = 1_000;
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   private final Vertx vertx;
@@ -108,7 +107,7 @@ public final class AlertService {
   /** Starts to evaluate or to follow. Call once this node has joined. */
   public void start() {
     evaluator.start();
-    timer = vertx.setPeriodic(TICK_MILLIS, id -> tick());
+    timer = vertx.setPeriodic(AlertEvaluator.TICK_MILLIS, id -> tick());
   }
 
   private void tick() {

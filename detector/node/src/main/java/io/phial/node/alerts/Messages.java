@@ -14,6 +14,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -349,7 +350,11 @@ record Messages(
       case MACHINE_REMOVED -> who + "has not come back, and its machine no longer exists";
       case NODE_LOST -> "the node no longer answers, so nobody knows whether this is solved";
       case FORGOTTEN -> who + "has not recovered, but is no longer expected";
-      case GIVEN_UP -> who + "has not come back in 7 days";
+      case GIVEN_UP ->
+          who
+              + "has not come back in "
+              + Duration.ofMillis(AlertTable.UNLISTED_MILLIS_MAX).toDays()
+              + " days";
       case OUTDATED -> "had already closed, but a node that was cut off went on reporting it";
     };
   }

@@ -39,7 +39,7 @@ public final class ExpectationsApi {
       "; try again, with new-url=true or --new-url if you still need a ping URL";
 
   /** A little more than the usual timeout of a probe, and less than that of a command. */
-  private static final long FIRST_CALL_SECONDS_MAX = 6;
+  private static final long FIRST_CALL_SECONDS_MAX = ProbeTarget.USUAL.toSeconds() + 1;
 
   /** A response that is not ready when the request's handler returns. */
   record Outcome(int status, Object body) {}

@@ -53,7 +53,9 @@ final class MutesApi {
     if (fromMillis != 0
         && (fromMillis + millis <= nowMillis || fromMillis - nowMillis > AHEAD_MILLIS_MAX)) {
       throw new Unreadable(
-          "from must be at most 366 days ahead, and the mute must end in the future");
+          "from must be at most "
+              + TimeUnit.MILLISECONDS.toDays(AHEAD_MILLIS_MAX)
+              + " days ahead, and the mute must end in the future");
     }
     var mute =
         new Mute(

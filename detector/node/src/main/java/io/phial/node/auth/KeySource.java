@@ -3,6 +3,7 @@ package io.phial.node.auth;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.phial.common.Nanos;
 import io.phial.node.config.AuthSettings;
 import io.phial.node.config.StartException;
 import io.phial.node.outbound.OutboundHttp;
@@ -33,7 +34,9 @@ final class KeySource {
   private static final Logger LOG = LoggerFactory.getLogger(KeySource.class);
 
   private static final long FILE_SECONDS = 5;
-  private static final long URL_NANOS = 55_000_000_000L;
+
+  /** A URL is reloaded within a minute, although that waits for the next turn of the timer. */
+  private static final long URL_NANOS = Nanos.MINUTE - FILE_SECONDS * Nanos.SECOND;
 
   private final String name;
   private final KeyLocation location;

@@ -8,6 +8,8 @@ import io.phial.client.JobRun;
 import io.phial.client.Phial;
 import io.phial.client.access.AccessProblems;
 import io.phial.common.DurationText;
+import io.phial.common.Nanos;
+import io.phial.protocol.ProtocolTimes;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +28,10 @@ import picocli.CommandLine.Spec;
 @Command(name = "beat", description = "Send heartbeats until Ctrl-C, then send a goodbye.")
 final class BeatCommand implements Callable<Integer> {
   private static final long POLL_MILLIS = 20;
-  private static final long STOP_MILLIS_MAX = 15_000; // The goodbye may take 10 s.
+
+  /** Outlasts the repeats of the goodbye. */
+  private static final long STOP_MILLIS_MAX = ProtocolTimes.STATEMENT_NANOS / Nanos.MILLI + 5_000;
+
   private static final Duration SLACK = Duration.ofSeconds(10);
 
   private final StopSignals signals;

@@ -3,6 +3,7 @@ package io.phial.node.config;
 import io.phial.Endpoint;
 import io.phial.common.Secret;
 import io.phial.core.spec.Profile;
+import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.KeyRing;
 import io.phial.membership.wire.SealKind;
 import io.phial.node.config.ClientProtocolSettings.Ports;
@@ -296,7 +297,7 @@ final class ConfigRules {
         keys(),
         of(Settings.GOSSIP_KEYS_FILE),
         DerivedLimits.KEYS_RELOAD,
-        DerivedLimits.IDLE_TIMEOUT);
+        Duration.ofNanos(GossipLoop.IDLE_NANOS));
   }
 
   private @Nullable KeyRing keys() {

@@ -7,9 +7,6 @@ import io.phial.membership.gossip.GossipOptions;
 /** Converts node settings to the options of the core module. */
 public final class CoreOptionsMapper {
   private static final double UNREACHABLE_PHI_MIN = 5;
-  private static final long TICK_NANOS = 10_000_000;
-  private static final long STALL_NANOS = 250_000_000;
-  private static final long UNDECLARED_INTERVAL_NANOS = 30_000_000_000L;
 
   private CoreOptionsMapper() {}
 
@@ -17,14 +14,14 @@ public final class CoreOptionsMapper {
   public static ShardOptions shard(NodeConfig config) {
     return new ShardOptions(
         config.clients().max(),
-        TICK_NANOS,
-        STALL_NANOS,
+        ShardOptions.TICK_NANOS,
+        ShardOptions.defaults().stallNanos(),
         config.get(Settings.CLIENTS_SUSPECT_PHI),
         config.get(Settings.CLIENTS_DEAD_PHI),
         config.get(Settings.CLIENTS_GRACE_INTERVALS),
         config.get(Settings.CLIENTS_GRACE_MIN).toNanos(),
         config.get(Settings.CLIENTS_RECONNECT_GRACE).toNanos(),
-        UNDECLARED_INTERVAL_NANOS,
+        ShardOptions.UNDECLARED_INTERVAL_NANOS,
         config.get(Settings.CLIENTS_DEAD_RETENTION).toNanos(),
         config.clients().profiles(),
         config.get(Settings.CLIENTS_SILENCE_MAX).toNanos());

@@ -6,11 +6,9 @@ import java.util.stream.Stream;
 /** Limits that are not settings: they are fixed, or follow from the machine or from a setting. */
 public final class DerivedLimits {
   static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
-  static final Duration IDLE_TIMEOUT = Duration.ofMinutes(1);
   static final Duration KEYS_RELOAD = Duration.ofSeconds(5);
   static final Duration TLS_RELOAD = Duration.ofSeconds(10);
   public static final Duration INTERVAL_MIN = Duration.ofMillis(50);
-  public static final Duration INTERVAL_MAX = Duration.ofDays(1);
   static final Duration WEBHOOK_TIMEOUT = Duration.ofSeconds(10);
   static final Duration WEBHOOK_PAUSE_MAX = Duration.ofMinutes(1);
   static final double BUSY_MAX = 0.8;

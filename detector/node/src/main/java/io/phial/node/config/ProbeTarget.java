@@ -39,7 +39,10 @@ public record ProbeTarget(
   private static final Duration INTERVAL_MIN = Duration.ofMillis(100);
   private static final Duration INTERVAL_MAX = Duration.ofHours(24);
   private static final Duration TIMEOUT_MAX = Duration.ofSeconds(60);
-  private static final Duration USUAL = Duration.ofSeconds(5);
+
+  /** The default interval and timeout. */
+  public static final Duration USUAL = Duration.ofSeconds(5);
+
   private static final Duration USUAL_WARNING = Duration.ofDays(14);
   private static final int URL_CHARS_MAX = 1_024;
   private static final int TEXT_CHARS_MAX = 128;

@@ -1,7 +1,11 @@
 package io.phial.node.config;
 
+import io.phial.common.DurationText;
+import io.phial.common.Nanos;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Profile;
+import io.phial.phi.SilenceLimits;
+import io.phial.protocol.ClientIds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +37,9 @@ final class ProfileSettings {
           "interval-min",
           ValueTypes.duration("10ms", "1d"),
           List.of("250ms", "500ms", "20s", "1m"),
-          "Shortest interval that a node assigns to a client, never below 50ms. Longer: "
+          "Shortest interval that a node assigns to a client, never below "
+              + DurationText.exact(DerivedLimits.INTERVAL_MIN)
+              + ". Longer: "
               + "less load. Shorter: faster detection.");
   static final Key<Duration> INTERVAL_MAX =
       key(
@@ -72,7 +78,9 @@ final class ProfileSettings {
           "missed-beats-max",
           ValueTypes.decimal(1, 1000),
           List.of("30", "30", "30", "100"),
-          "A client is DEAD after this many silent intervals, or 30s if that is longer, "
+          "A client is DEAD after this many silent intervals, or "
+              + DurationText.exact(SilenceLimits.CEILING_NANOS_MIN)
+              + " if that is longer, "
               + "even if its phi is still low.");
   static final Key<Duration> SILENCE_MIN =
       key(
@@ -83,7 +91,7 @@ final class ProfileSettings {
   static final Key<Duration> SILENCE_MAX =
       key(
           "silence-max",
-          ValueTypes.duration("0s", "62d"),
+          ValueTypes.duration("0s", DurationText.exact(Profile.SILENCE_NANOS_MAX)),
           List.of("0s", "0s", "0s", "0s"),
           "Unless 0s, replaces `clients.silence-max` and `missed-beats-max`, also for "
               + "jobs. A value above `clients.silence-max` applies only to the profile's `ids`.");
@@ -188,7 +196,7 @@ final class ProfileSettings {
 
   /** Keeps an interval within the global bounds, and short enough that one beat may be lost. */
   private static long intervalNanos(Duration wanted, Duration silenceMax) {
-    long longest = Math.min(DerivedLimits.INTERVAL_MAX.toNanos(), silenceMax.toNanos() / 2);
+    long longest = Math.min(ClientIds.INTERVAL_MILLIS_MAX * Nanos.MILLI, silenceMax.toNanos() / 2);
     return Math.max(DerivedLimits.INTERVAL_MIN.toNanos(), Math.min(wanted.toNanos(), longest));
   }
 }

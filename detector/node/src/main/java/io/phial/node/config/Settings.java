@@ -1,6 +1,12 @@
 package io.phial.node.config;
 
+import io.phial.common.DurationText;
+import io.phial.common.Nanos;
 import io.phial.common.Secret;
+import io.phial.core.alert.AlertTable;
+import io.phial.core.shard.ShardOptions;
+import io.phial.core.spec.Profile;
+import io.phial.membership.gossip.GossipOptions;
 import io.phial.membership.wire.SealKind;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -133,7 +139,10 @@ public final class Settings {
                   + "key encrypts; all decrypt. Needed when `join` names other nodes.");
   static final Setting<String> GOSSIP_KEYS_FILE =
       option("gossip.keys-file", ValueTypes.path(), "")
-          .help("File to use instead of `gossip.keys`. It is reloaded every 5 s.");
+          .help(
+              "File to use instead of `gossip.keys`. It is reloaded every "
+                  + DerivedLimits.KEYS_RELOAD.toSeconds()
+                  + " s.");
 
   public static final Setting<Integer> HAZELCAST_PORT =
       option("hazelcast.port", ValueTypes.integer(1, 65535), "5701")
@@ -231,7 +240,10 @@ public final class Settings {
 
   static final Setting<String> TLS_CERT =
       option("tls.cert", ValueTypes.path(), "")
-          .help("PEM file with the certificate chain. It is reloaded every 10 s.");
+          .help(
+              "PEM file with the certificate chain. It is reloaded every "
+                  + DerivedLimits.TLS_RELOAD.toSeconds()
+                  + " s.");
   static final Setting<String> TLS_KEY =
       option("tls.key", ValueTypes.path(), "")
           .help("PEM file with the certificate's RSA or EC private key, without a password.");
@@ -334,7 +346,9 @@ public final class Settings {
   public static final Setting<Duration> ALERTS_CLOSE_AFTER =
       option("alerts.close-after", ValueTypes.duration("0s", "1d"), "5m")
           .help(
-              "An alert closes after 30s of health. If its subject fails again before that, or within this time afterwards, "
+              "An alert closes after "
+                  + DurationText.exact(AlertTable.FIRST_STEADY_MILLIS * Nanos.MILLI)
+                  + " of health. If its subject fails again before that, or within this time afterwards, "
                   + "it must stay healthy for this long. A longer time turns repeated crashes into one alert, but reports their end later.");
   static final Setting<List<Receiver>> ALERTS_RECEIVERS =
       option("alerts.receivers", ValueTypes.receivers(), "")
@@ -373,7 +387,10 @@ public final class Settings {
               "PEM file with the CAs that a node trusts when it calls others, besides those of Java.");
 
   static final Setting<Duration> MEMBER_INTERVAL =
-      option("member.interval", ValueTypes.duration("20ms", "60s"), "500ms")
+      option(
+              "member.interval",
+              ValueTypes.duration("20ms", "60s"),
+              DurationText.exact(GossipOptions.defaults().intervalNanos()))
           .help(
               "Time between the beats that nodes send each other. A hung node is noticed "
                   + "after about three intervals. A shorter interval causes more traffic.");
@@ -389,7 +406,10 @@ public final class Settings {
                   + "combined phi of those that watch it reaches twice this, and at least 5. "
                   + "Higher: fewer false alarms. Lower: faster detection.");
   static final Setting<Duration> MEMBER_STABILITY =
-      option("member.stability", ValueTypes.duration("100ms", "1h"), "3s")
+      option(
+              "member.stability",
+              ValueTypes.duration("100ms", "1h"),
+              DurationText.exact(GossipOptions.defaults().stabilityNanos()))
           .help(
               "How long a node is UNREACHABLE before it is DEAD. Longer: a paused node "
                   + "stays a member. Shorter: its clients are taken over sooner.");
@@ -422,18 +442,29 @@ public final class Settings {
                   + "The number shrinks for intervals above 10m. More: tolerates pauses. Fewer: "
                   + "faster detection.");
   static final Setting<Duration> CLIENTS_GRACE_MIN =
-      option("clients.grace-min", ValueTypes.duration("0s", "1h"), "2s")
+      option(
+              "clients.grace-min",
+              ValueTypes.duration("0s", "1h"),
+              DurationText.exact(ShardOptions.defaults().graceNanosMin()))
           .help(
               "Shortest silence before DEAD. Longer: tolerates network pauses. Shorter: "
                   + "faster detection at short intervals.");
   static final Setting<Duration> CLIENTS_SILENCE_MAX =
-      option("clients.silence-max", ValueTypes.duration("10s", "62d"), "2d")
+      option(
+              "clients.silence-max",
+              ValueTypes.duration("10s", DurationText.exact(Profile.SILENCE_NANOS_MAX)),
+              DurationText.exact(Profile.USUAL_NANOS_MAX))
           .help(
               "Longest silence before DEAD, including a pause that a client announces. Unless"
-                  + " you set it below 2d, jobs still follow their schedules, and slower services "
+                  + " you set it below "
+                  + DurationText.exact(Profile.USUAL_NANOS_MAX)
+                  + ", jobs still follow their schedules, and slower services "
                   + "keep their timeout or may miss one beat.");
   static final Setting<Duration> CLIENTS_RECONNECT_GRACE =
-      option("clients.reconnect-grace", ValueTypes.duration("0s", "1h"), "3s")
+      option(
+              "clients.reconnect-grace",
+              ValueTypes.duration("0s", "1h"),
+              DurationText.exact(ShardOptions.defaults().reconnectGraceNanos()))
           .help(
               "Time that a client has to reconnect after its connection breaks. It is SUSPECT"
                   + " meanwhile. Longer: tolerates restarts and roaming. Shorter: crashes are found"
@@ -444,7 +475,10 @@ public final class Settings {
               "Tell connected clients which node to use. Turn it off behind a load balancer"
                   + " or NAT, where clients cannot reach the nodes' own addresses.");
   public static final Setting<Duration> CLIENTS_DEAD_RETENTION =
-      option("clients.dead-retention", ValueTypes.duration("0s", "7d"), "10m")
+      option(
+              "clients.dead-retention",
+              ValueTypes.duration("0s", "7d"),
+              DurationText.exact(ShardOptions.defaults().deadRetentionNanos()))
           .help(
               "How long a DEAD or LEFT client stays listed. Expected clients and DEAD jobs "
                   + "stay longer. Each listed client takes memory.");

@@ -1,5 +1,6 @@
 package io.phial.node.config;
 
+import io.phial.phi.PhiModel;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -60,7 +61,7 @@ public record TopicPattern(
       }
     }
     ValueTypes.require(online.isEmpty() || !online.equalsIgnoreCase(payload));
-    ValueTypes.require(interval.compareTo(Duration.ofDays(7)) <= 0);
+    ValueTypes.require(interval.compareTo(Duration.ofNanos(PhiModel.INTERVAL_NANOS_MAX)) <= 0);
     ValueTypes.require(grace.isZero() || !interval.isZero());
     // Messages of a shared subscription arrive without this prefix and would never match.
     ValueTypes.require(text.length() <= 1024 && !text.startsWith("$share/"));

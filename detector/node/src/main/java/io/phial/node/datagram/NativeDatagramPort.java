@@ -10,6 +10,7 @@ import io.netty.channel.epoll.EpollIoHandle;
 import io.netty.channel.epoll.EpollIoOps;
 import io.netty.channel.unix.FileDescriptor;
 import io.netty.channel.unix.Socket;
+import io.phial.core.shard.ShardOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;
@@ -34,8 +35,8 @@ final class NativeDatagramPort implements DatagramPort {
 
   private static final long REST_NANOS_MIN = 1_000_000L;
 
-  /** The most that polling delays a datagram. It is one tick of a shard. */
-  private static final long REST_NANOS_MAX = 10_000_000L;
+  /** The most that polling delays a datagram. Deadlines are no more exact anyway. */
+  private static final long REST_NANOS_MAX = ShardOptions.TICK_NANOS;
 
   /** The rate of datagrams is measured over this time. */
   private static final long WINDOW_NANOS = 100_000_000L;

@@ -18,6 +18,7 @@ import io.phial.node.config.NodeConfig;
 import io.phial.phi.PhiModel;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.ClientTraits;
+import io.phial.protocol.ProtocolTimes;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +28,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientProfiles {
   private static final int INTERVAL_MILLIS_DEFAULT = 1000;
-  private static final int RETRY_MILLIS = 60_000;
 
   private final Profiles profiles;
   private final IntUnaryOperator firstBeats;
@@ -107,7 +107,7 @@ public final class ClientProfiles {
   /** Clamps an interval to the configured bounds, in milliseconds. 0 or less gives the default. */
   public int intervalMillis(long declaredNanos) {
     long millis = declaredNanos <= 0 ? INTERVAL_MILLIS_DEFAULT : declaredNanos / MILLI;
-    long atMost = Math.min(DerivedLimits.INTERVAL_MAX.toMillis(), millis);
+    long atMost = Math.min(ClientIds.INTERVAL_MILLIS_MAX, millis);
     return (int) Math.max(DerivedLimits.INTERVAL_MIN.toMillis(), atMost);
   }
 
@@ -128,7 +128,9 @@ public final class ClientProfiles {
   /** Returns why the client's kind or profile forbids its interval or grace, or null. */
   public @Nullable String scheduleProblem(ClientSpec spec) {
     if (!spec.isJob() && spec.intervalNanos() > PhiModel.INTERVAL_NANOS_MAX) {
-      return "the interval of a service must be at most 7d; a job reports runs";
+      return "the interval of a service must be at most "
+          + DurationText.exact(PhiModel.INTERVAL_NANOS_MAX)
+          + "; a job reports runs";
     }
     // Without a grace, a service must be able to lose one beat.
     boolean isFixed = spec.isJob() || spec.hasTimeout();
@@ -165,12 +167,14 @@ public final class ClientProfiles {
 
   @Nullable Refused refuseConnection(ClientSpec spec) {
     String problem = scheduleProblem(spec);
-    return problem == null ? null : new Refused(problem, RETRY_MILLIS);
+    return problem == null ? null : new Refused(problem, ProtocolTimes.LASTING_REFUSAL_MILLIS);
   }
 
   /** Returns {@link #scheduleProblem} as a refusal that is short enough for a datagram, or null. */
   public @Nullable Refused refuseDatagrams(ClientSpec spec) {
-    return scheduleProblem(spec) == null ? null : new Refused(above(spec.profile()), RETRY_MILLIS);
+    return scheduleProblem(spec) == null
+        ? null
+        : new Refused(above(spec.profile()), ProtocolTimes.LASTING_REFUSAL_MILLIS);
   }
 
   private boolean exceeds(long limitNanos, long nanos) {

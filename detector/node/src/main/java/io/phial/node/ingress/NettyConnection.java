@@ -14,6 +14,8 @@ import io.netty.channel.socket.ChannelOutputShutdownEvent;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.NetUtil;
 import io.netty.util.ReferenceCountUtil;
+import io.phial.common.Nanos;
+import io.phial.core.routing.Router;
 import io.phial.node.sockets.ConnectionCloser;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.phial.protocol.ClientIds;
@@ -30,7 +32,7 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
   // How long a client gets to read the remaining output of a closing connection.
   private static final long CLOSING_MILLIS_MAX = 5_000;
   // How long held output may wait for the reply to a statement.
-  private static final long HELD_MILLIS_MAX = 8_000;
+  private static final long HELD_MILLIS_MAX = Router.CONFIRMATION_NANOS / Nanos.MILLI;
   // The name of the handler that Vert.x installs on accepted connections.
   private static final String SOCKET = "handler";
 

@@ -76,7 +76,8 @@ public final class KubernetesApi {
    * Sends a request and returns the answer. The body of a PATCH is a strategic merge patch.
    *
    * @throws RefusedException if the status is not 2xx
-   * @throws IOException if there is no answer in 3 s; the request may still have taken effect
+   * @throws IOException if there is no answer within {@link #TIMEOUT}; the request may still have
+   *     taken effect
    */
   public JsonObject send(String method, String path, @Nullable JsonObject body) throws IOException {
     String type = method.equals("PATCH") ? "strategic-merge-patch+json" : "json";

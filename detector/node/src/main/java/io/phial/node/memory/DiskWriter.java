@@ -5,6 +5,7 @@ import static io.phial.common.Nanos.SECOND;
 
 import io.phial.core.memory.Replica;
 import io.phial.core.memory.Span;
+import io.phial.core.routing.Router;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -24,8 +25,8 @@ final class DiskWriter {
 
   private static final long RETRY_MILLIS = 500;
 
-  /** An access node waits 8 s for the answer to a report. */
-  private static final long WAIT_NANOS_MAX = 4 * SECOND;
+  /** A write must fail while the report's access node still waits for the answer. */
+  private static final long WAIT_NANOS_MAX = Router.CONFIRMATION_NANOS / 2;
 
   /** The disk also keeps for how long the node has run, and when it was last seen. */
   private static final long IDLE_NANOS_MAX = 10 * SECOND;

@@ -51,8 +51,15 @@ public final class Memory {
   private static final long REMOVAL_MILLIS = TimeUnit.DAYS.toMillis(90);
   private static final long SHORT_REMOVAL_MILLIS = TimeUnit.DAYS.toMillis(7);
 
-  /** With the transaction that is under way, this keeps admission two seconds ahead of the disk. */
-  private static final long BACKLOG_MILLIS_MAX = 900;
+  /** A crash may lose the unconfirmed changes of this last stretch of time. */
+  private static final long UNSAVED_MILLIS_MAX = 2_000;
+
+  /**
+   * Admission stops at this backlog. The rest is for gathering rows, and for the transaction that
+   * is under way.
+   */
+  private static final long BACKLOG_MILLIS_MAX =
+      UNSAVED_MILLIS_MAX - DiskWriter.GAP_MILLIS_MAX - 700;
 
   /**
    * If this node's disk needs longer for a page of states, the other nodes are asked for theirs.
@@ -66,7 +73,10 @@ public final class Memory {
 
   /** How many disks must have a row before it is acknowledged. */
   public enum Quorum {
-    /** Two disks, or one if no other has stored it within 2 s. A monitor must always take these. */
+    /**
+     * Two disks, or one if no other has stored it within {@value Peers#TIMEOUT_MILLIS} ms. A
+     * monitor must always take these.
+     */
     TWO_OR_ONE,
     /** The disks of more than half of the {@linkplain RememberedNodes remembered nodes}. */
     MAJORITY

@@ -6,7 +6,10 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.Objects;
 
-/** The other nodes of a {@link Memory}. Results complete on its loop, or fail after 2 s. */
+/**
+ * The other nodes of a {@link Memory}. Results complete on its loop, or fail after {@value
+ * #TIMEOUT_MILLIS} ms.
+ */
 public interface Peers {
   /** The time after which a request fails. */
   long TIMEOUT_MILLIS = 2_000;

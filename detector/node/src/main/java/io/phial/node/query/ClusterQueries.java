@@ -57,7 +57,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterQueries implements NodeQueries {
   private static final String CLIENTS = "clients";
   private static final String CLIENT = "client";
-  private static final Duration PEER_TIMEOUT = Duration.ofSeconds(1);
+  static final Duration PEER_TIMEOUT = Duration.ofSeconds(1);
   private static final Part<ClientsAnswer> UNANSWERED =
       new Part<>(new ClientsAnswer(0, true, List.of()), 0);
 

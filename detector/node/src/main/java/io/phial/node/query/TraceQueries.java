@@ -11,13 +11,11 @@ import io.phial.node.store.NodeBus;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.Optional;
 
 /** Reads a client's trace on the node that monitors the client. Thread-safe. */
 final class TraceQueries {
   private static final String OPERATION = "trace";
-  private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   /** Smaller changes of the wall clock are ignored, so that a beat keeps its time. */
   private static final long CLOCK_STEP_MILLIS = 100;
@@ -45,7 +43,8 @@ final class TraceQueries {
   Future<Optional<TraceAnswer>> of(ClientRow client) {
     return client.home().equals(selfId)
         ? local(client.id())
-        : bus.request(client.home(), OPERATION, Buffer.buffer(client.id()), TIMEOUT)
+        : bus.request(
+                client.home(), OPERATION, Buffer.buffer(client.id()), ClusterQueries.PEER_TIMEOUT)
             .map(TraceQueries::decode);
   }
 

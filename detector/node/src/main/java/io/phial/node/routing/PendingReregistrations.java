@@ -2,6 +2,8 @@ package io.phial.node.routing;
 
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.common.Nanos;
+import io.phial.protocol.ClientIds;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicIntegerArray;
@@ -25,7 +27,7 @@ final class PendingReregistrations {
   private static final int SESSIONS_MAX = 1 << INDEX_BITS;
 
   /** The next ack may be as far away as the longest interval. */
-  private static final long KEEP_NANOS = 25 * 3_600_000_000_000L;
+  private static final long KEEP_NANOS = ClientIds.INTERVAL_MILLIS_MAX * Nanos.MILLI + Nanos.HOUR;
 
   /** A notified client soon has a new session. One that missed the ack beats again. */
   private static final long KEEP_TOLD_NANOS = 30_000_000_000L;

@@ -4,6 +4,7 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.ConnectionListener;
+import io.phial.core.routing.Router;
 import io.phial.core.spec.ClientSpec;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.node.memory.Loop;
@@ -21,8 +22,9 @@ public interface ReportSink {
 
   /**
    * Sends a report and waits for the owner's reply, on any thread. Never fails: without a reply,
-   * the result is {@link Reply.Refused} after 2 s, or after 8 s for a report that {@linkplain
-   * Report#isKept is kept}. Only {@link Reply.Applied} allows an acknowledgement.
+   * the result is {@link Reply.Refused} after {@link Router#ANSWER_NANOS}, or after {@link
+   * Router#CONFIRMATION_NANOS} for a report that {@linkplain Report#isKept is kept}. Only {@link
+   * Reply.Applied} allows an acknowledgement.
    *
    * @param sinceNanos the earliest time at which the input may have arrived; see {@link
    *     #inputSinceNanos}

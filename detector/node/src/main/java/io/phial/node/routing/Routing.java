@@ -1,6 +1,7 @@
 package io.phial.node.routing;
 
 import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.MINUTE;
 import static io.phial.common.Nanos.SECOND;
 
 import io.micrometer.core.instrument.Counter;
@@ -181,12 +182,15 @@ public final class Routing implements ReportSink {
         });
   }
 
-  /** Completes when all requests are answered, or after 2 s. */
+  /** Completes when all requests are answered, or after {@link #WAIT_NANOS_MAX}. */
   public Future<Void> stop() {
     return when(() -> requestsWaiting() == 0, loop.nowNanos() + WAIT_NANOS_MAX);
   }
 
-  /** Completes when the shards have the clients of the present view, or after 2 s. */
+  /**
+   * Completes when the shards have the clients of the present view, or after {@link
+   * #WAIT_NANOS_MAX}.
+   */
   public Future<Void> whenLoaded() {
     return when(this::isLoaded, loop.nowNanos() + WAIT_NANOS_MAX);
   }
@@ -307,7 +311,9 @@ public final class Routing implements ReportSink {
             problems.add(
                 new Problem(
                     Problem.Cause.STATEMENT_LOST,
-                    "in the last 10 minutes, this node could not pass on a goodbye or another statement"));
+                    "in the last "
+                        + PROBLEM_NANOS / MINUTE
+                        + " minutes, this node could not pass on a goodbye or another statement"));
           }
         });
     return problems;

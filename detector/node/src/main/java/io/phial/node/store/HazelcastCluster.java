@@ -6,6 +6,7 @@ import static io.phial.node.store.HazelcastSettings.VIEW_KEY;
 import com.hazelcast.config.Config;
 import com.hazelcast.core.HazelcastInstance;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.common.Nanos;
 import io.phial.core.placement.View;
 import io.phial.membership.wire.CurrentKeyRing;
 import io.phial.node.store.ClusterException.Reason;
@@ -44,7 +45,10 @@ import org.slf4j.LoggerFactory;
 public final class HazelcastCluster implements ClusterStore {
   private static final Logger LOG = LoggerFactory.getLogger(HazelcastCluster.class);
   private static final long PROBE_MILLIS = 1_500;
-  private static final long USABLE_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  /** An idle store answers only the probes, and one of them may be late. */
+  private static final long USABLE_SILENCE_NANOS = 2 * PROBE_MILLIS * Nanos.MILLI;
+
   private static final long REOPEN_SECONDS = 3;
   private static final int STOP_SECONDS_MAX = 40;
   private static final Duration FOREVER = Duration.ofMillis(Long.MAX_VALUE);
@@ -346,7 +350,9 @@ public final class HazelcastCluster implements ClusterStore {
     LOG.info("left the shared store node={}", options.nodeId());
   }
 
-  /** True if joined, not merging, and an operation succeeded within the last 3 s. */
+  /**
+   * True if joined, not merging, and an operation succeeded within {@link #USABLE_SILENCE_NANOS}.
+   */
   @Override
   public boolean isUsable() {
     return joined() != null && operations.silenceNanos() < USABLE_SILENCE_NANOS;

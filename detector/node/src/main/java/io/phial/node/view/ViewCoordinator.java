@@ -234,7 +234,8 @@ public final class ViewCoordinator extends VerticleBase {
    * Hands over this node's slots in batches, so that the new owners load the clients gradually
    * while this node still forwards their beats. Thread-safe.
    *
-   * @return a future that completes when no slots remain, no node can take them, or 5 s have passed
+   * @return a future that completes when no slots remain, no node can take them, or {@link
+   *     #DRAIN_NANOS_MAX} have passed
    */
   Future<Void> drain() {
     Context started = loop;

@@ -129,7 +129,7 @@ final class BrokerConnection {
 
   void tick() {
     if (++silentTicks > SILENT_TICKS_MAX) {
-      fail("no answer for 5 s");
+      fail("no answer for " + SILENT_TICKS_MAX * BrokerConnector.TICK_MILLIS / 1_000 + " s");
     } else if (subscribed && client.isConnected()) {
       pings++;
       client.ping();

@@ -7,6 +7,7 @@ import io.phial.Transport;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.shard.BrokerClients;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.IntervalPreferences;
 import io.phial.node.auth.Rights;
@@ -53,7 +54,8 @@ public final class BrokerConnector {
   /** The slot whose owner holds the connection. */
   public static final int HOLDER_SLOT = 0;
 
-  static final int TICK_MILLIS = 250;
+  /** Each tick asks for a confirmation. */
+  static final int TICK_MILLIS = BrokerClients.CONFIRMATION_MILLIS;
 
   private static final Logger LOG = LoggerFactory.getLogger(BrokerConnector.class);
   private static final int ECHO_PONGS_MAX = 12;

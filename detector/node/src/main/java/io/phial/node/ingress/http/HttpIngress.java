@@ -402,7 +402,10 @@ public final class HttpIngress {
                 finish.run();
               } else {
                 isOver[0] = true;
-                problem(request, 408, "request body must arrive within 10 s");
+                problem(
+                    request,
+                    408,
+                    "request body must arrive within " + BODY_MILLIS_MAX / 1_000 + " s");
               }
             });
     request.endHandler(
