@@ -39,7 +39,6 @@ import java.util.function.Predicate;
  * and {@code ClusterSurvey} do. Requests between nodes need the store.
  */
 final class SimAlerts implements AlertEvaluator.Port {
-  private static final long RECEIVER_TIMEOUT_NANOS = 8 * SECOND;
 
   private final SimProcess process;
   private final AlertEvaluator evaluator;
@@ -67,7 +66,7 @@ final class SimAlerts implements AlertEvaluator.Port {
 
   void start() {
     evaluator.start();
-    process.inbox.every(SECOND, this::tick);
+    process.inbox.every(AlertEvaluator.TICK_MILLIS * Scheduler.MILLI, this::tick);
   }
 
   private void tick() {
@@ -162,7 +161,8 @@ final class SimAlerts implements AlertEvaluator.Port {
       process.inbox.later(SECOND / 10, () -> answer.complete(new HttpReceiver.Answer(200, "", 0)));
     } else {
       process.inbox.later(
-          RECEIVER_TIMEOUT_NANOS, () -> answer.complete(new HttpReceiver.Answer(0, "timeout", 0)));
+          Delivery.TIMEOUT.toNanos(),
+          () -> answer.complete(new HttpReceiver.Answer(0, "timeout", 0)));
     }
     return answer.future();
   }

@@ -12,6 +12,7 @@ import io.phial.core.spec.ClientSpec;
 import io.phial.node.config.Expectation;
 import io.phial.node.expect.Expectations;
 import io.phial.node.expect.Mutes.Mute;
+import io.phial.node.ingress.http.HttpIngress;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.Map;
@@ -94,7 +95,7 @@ final class SimApi implements Api {
                     ? process
                         .memory
                         .loop()
-                        .timer(SimConnection.HTTP_REPEAT_MILLIS)
+                        .timer(HttpIngress.REPEAT_MILLIS)
                         .compose(waited -> ping(process, call, false))
                     : Future.succeededFuture(doneIf(reply instanceof Reply.Applied)));
   }

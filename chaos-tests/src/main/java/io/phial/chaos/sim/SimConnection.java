@@ -12,6 +12,7 @@ import io.phial.core.report.Report.Closed.Cause;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.ConnectionListener;
 import io.phial.core.spec.ClientSpec;
+import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.routing.ReportSink;
 import io.phial.node.routing.Routing;
 import io.phial.protocol.CheckResults;
@@ -28,8 +29,6 @@ final class SimConnection implements ConnectionListener {
   static final long WAY_NANOS = 200_000;
 
   static final byte[] NO_PAYLOAD = {};
-
-  static final long HTTP_REPEAT_MILLIS = 250;
 
   private final SimProcess process;
   private final Routing routing;
@@ -202,7 +201,7 @@ final class SimConnection implements ConnectionListener {
         socket,
         reply -> {
           if (reply == Reply.Status.OUTDATED && report.isKept()) {
-            socket.later(HTTP_REPEAT_MILLIS * MILLI, () -> repeat(message));
+            socket.later(HttpIngress.REPEAT_MILLIS * MILLI, () -> repeat(message));
             return;
           }
           if (reply instanceof Reply.Applied) {

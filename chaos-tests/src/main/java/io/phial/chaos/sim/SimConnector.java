@@ -7,6 +7,7 @@ import io.phial.chaos.check.Story;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.shard.BrokerClients;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.IntervalPreferences;
 import io.phial.node.ingress.broker.BrokerConnector;
@@ -16,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 
 /** One node's connection to the broker, as {@link BrokerConnector} keeps it. */
 final class SimConnector {
-  private static final long TICK_NANOS = 250 * MILLI;
   private static final int RETRY_TICKS = 4;
   private static final int SILENT_TICKS_MAX = 20;
 
@@ -34,7 +34,7 @@ final class SimConnector {
     loop = process.inbox.source();
     generation = process.random.nextLong();
     process.eachOwner((owner, now) -> owner.shard().broker().enable(now));
-    process.inbox.every(TICK_NANOS, this::tick);
+    process.inbox.every(BrokerClients.CONFIRMATION_MILLIS * MILLI, this::tick);
   }
 
   private void tick() {

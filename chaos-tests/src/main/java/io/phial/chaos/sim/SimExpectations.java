@@ -16,6 +16,7 @@ import io.phial.node.expect.Changes;
 import io.phial.node.expect.Expectations;
 import io.phial.node.expect.ExpectedClients;
 import io.phial.node.owner.ShardLoop;
+import io.phial.node.query.ExpectationCounts;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -30,7 +31,6 @@ import java.util.function.Consumer;
  * ExpectationCounts} do. The real owners decide who is missing and who is live.
  */
 final class SimExpectations {
-  private static final long BRIDGE_MILLIS = 30_000;
 
   record Counts(List<Survey.Group> groups, boolean isPartial) {}
 
@@ -110,7 +110,7 @@ final class SimExpectations {
     if (!isPartial) {
       complete = live;
       completeMillis = nowMillis;
-    } else if (nowMillis - completeMillis < BRIDGE_MILLIS) {
+    } else if (nowMillis - completeMillis < ExpectationCounts.BRIDGE_NANOS / Scheduler.MILLI) {
       complete.forEach((id, members) -> live.merge(id, members, Math::max));
     }
     List<Survey.Group> groups = new ArrayList<>();

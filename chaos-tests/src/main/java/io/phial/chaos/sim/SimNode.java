@@ -8,6 +8,7 @@ import io.phial.membership.gossip.GossipActions;
 import io.phial.membership.gossip.GossipProtocol;
 import io.phial.membership.gossip.PeerEvent;
 import io.phial.membership.gossip.ProbeResult;
+import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.Frame;
 import io.phial.membership.wire.FrameCodec;
 import io.phial.membership.wire.NodeInfo;
@@ -21,7 +22,6 @@ final class SimNode extends Network.Host implements GossipActions {
   /** A socket buffer of the usual 212,992 bytes holds about this many small datagrams. */
   private static final int QUEUED_MAX = 300;
 
-  private static final long CONNECT_TIMEOUT_NANOS = 500 * MILLI;
   private static final long LONG_AGO_NANOS = Long.MIN_VALUE / 2;
 
   final String id;
@@ -289,7 +289,9 @@ final class SimNode extends Network.Host implements GossipActions {
     }
     long nanos = target.hostDown ? Network.LOST : network.roundTripNanos(this, target);
     if (nanos == Network.LOST) {
-      time.later(CONNECT_TIMEOUT_NANOS, () -> onProbe(process, nodeId, ProbeResult.NO_ANSWER));
+      time.later(
+          GossipLoop.CONNECT_TIMEOUT_MILLIS * MILLI,
+          () -> onProbe(process, nodeId, ProbeResult.NO_ANSWER));
     } else {
       time.later(
           nanos,

@@ -20,6 +20,7 @@ import io.phial.membership.gossip.GossipProtocol;
 import io.phial.membership.gossip.PeerEvent;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.NodeInfo;
+import io.phial.node.PhialNode;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.NodeConfig;
@@ -66,7 +67,7 @@ final class SimProcess {
   private static final long RETENTION_NANOS = Long.MAX_VALUE / 8;
 
   /** A fifth of the real ticks, to save time. */
-  private static final long TICK_NANOS = 50 * MILLI;
+  private static final long TICK_NANOS = 5 * ShardOptions.TICK_NANOS;
 
   /** Small enough that no client is traced from its start. */
   private static final long HEAP_BYTES = 64 << 20;
@@ -254,7 +255,7 @@ final class SimProcess {
     uptime.start();
     probes.start();
     store.onViewHint(views::read);
-    inbox.every(250 * MILLI, views::step);
+    inbox.every(ViewCoordinator.STEP_MILLIS * MILLI, views::step);
   }
 
   /** Returns the monotonic time. It does not drift, because the checker times jobs exactly. */
@@ -315,7 +316,7 @@ final class SimProcess {
         && members.pausingVersion() == pausingVersion
         && members.isImpaired() == heard.impaired()
         && members.hasMajority() == heard.majority()
-        && cluster.time.now() - gossipNanos < SECOND) {
+        && cluster.time.now() - gossipNanos < GossipLoop.SNAPSHOT_NANOS) {
       return;
     }
     gossipNanos = cluster.time.now();
@@ -468,7 +469,7 @@ final class SimProcess {
     udp.drain();
 
     Promise<Void> drained = Promise.promise();
-    viewLoop.later(300 * MILLI, () -> views.drain(drained));
+    viewLoop.later(PhialNode.DRAIN_NOTICE_MILLIS * MILLI, () -> views.drain(drained));
     return drained
         .future()
         .compose(done -> alertsSaved)

@@ -4,9 +4,14 @@ import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
 import io.phial.core.placement.View;
+import io.phial.membership.gossip.GossipOptions;
+import io.phial.node.config.DerivedLimits;
+import io.phial.node.store.ClusterOptions;
 import io.phial.node.store.ClusterStore;
+import io.phial.node.store.HazelcastCluster;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.time.Duration;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -26,16 +31,11 @@ import org.jspecify.annotations.Nullable;
  * merge when they reach each other again.
  */
 final class SimStore implements ClusterStore {
-  private static final long TIMEOUT_NANOS = 8 * SECOND;
+  private static final long TIMEOUT_NANOS =
+      DerivedLimits.operationTimeout(Duration.ofNanos(GossipOptions.defaults().stabilityNanos()))
+          .toNanos();
   private static final long RETRY_NANOS = 250 * MILLI;
-  private static final long PROBE_NANOS = 1_500 * MILLI;
-  private static final long USABLE_SILENCE_NANOS = 3 * SECOND;
-
-  private static final long HEARTBEAT_TIMEOUT_NANOS = 30 * SECOND;
-  private static final long MERGE_NANOS = 5 * SECOND;
-
-  /** Each node waits this much longer than the one before it, until it founds a store. */
-  private static final long TURN_NANOS = 4 * SECOND;
+  private static final long PROBE_NANOS = HazelcastCluster.PROBE_MILLIS * MILLI;
 
   private static final int TURNS_MAX = 3;
 
@@ -84,7 +84,7 @@ final class SimStore implements ClusterStore {
 
     this.time = process.cluster.time;
     process.inbox.every(PROBE_NANOS, this::probe);
-    process.inbox.every(MERGE_NANOS, this::mergeIntoLargest);
+    process.inbox.every(ClusterOptions.MERGE_SECONDS * SECOND, this::mergeIntoLargest);
   }
 
   private boolean isMember() {
@@ -148,7 +148,7 @@ final class SimStore implements ClusterStore {
       }
       boolean refuses = hasLinkTo(member) && (inbox.hasEnded() || inbox.isRunning());
       if (silentNanos.merge(member, PROBE_NANOS, Long::sum)
-          > (refuses ? PROBE_NANOS : HEARTBEAT_TIMEOUT_NANOS)) {
+          > (refuses ? PROBE_NANOS : ClusterOptions.HEARTBEAT_TIMEOUT_SECONDS * SECOND)) {
         evict(member);
       }
     }
@@ -175,7 +175,7 @@ final class SimStore implements ClusterStore {
           Math.max(nanos, process.cluster.network.segmentNanos(process.node, member.process.node));
     }
     // Operations are independent here, so a longer backoff would hold up just one of them.
-    return Math.min(nanos, USABLE_SILENCE_NANOS)
+    return Math.min(nanos, HazelcastCluster.USABLE_SILENCE_NANOS)
         + process.random.nextLong(process.run.storeLatencyNanos);
   }
 
@@ -242,7 +242,9 @@ final class SimStore implements ClusterStore {
     int ofSession = session;
     long startNanos = process.random.nextLong(SECOND, 5 * SECOND);
     long foundNanos =
-        time.now() + startNanos + Math.min(process.node.index, TURNS_MAX) * TURN_NANOS;
+        time.now()
+            + startNanos
+            + Math.min(process.node.index, TURNS_MAX) * ClusterOptions.FOUNDER_TURN.toNanos();
     process.inbox.later(startNanos, () -> join(ofSession, foundNanos, joined));
     return joined.future();
   }
@@ -362,6 +364,6 @@ final class SimStore implements ClusterStore {
 
   @Override
   public boolean isUsable() {
-    return isJoined && time.now() - answeredNanos < USABLE_SILENCE_NANOS;
+    return isJoined && time.now() - answeredNanos < HazelcastCluster.USABLE_SILENCE_NANOS;
   }
 }

@@ -4,6 +4,7 @@ import static io.phial.chaos.sim.Scheduler.MILLI;
 
 import io.phial.membership.wire.StreamPacket;
 import io.phial.node.routing.Routing;
+import io.phial.node.routing.StreamConnections;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,8 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 /** One node's TCP connections to the others, as {@code StreamConnections} keeps them. */
 final class SimStreams implements Routing.Network {
-  private static final long CONNECT_NANOS = 900 * MILLI;
-  private static final long DIAL_GAP_NANOS = 200 * MILLI;
 
   /** About the size of a beat in a stream. */
   private static final int BEAT_BYTES = 32;
@@ -45,7 +44,7 @@ final class SimStreams implements Routing.Network {
     /** What was written since the dial that is under way. */
     private @Nullable List<byte[]> early;
 
-    private long dialedNanos = -DIAL_GAP_NANOS;
+    private long dialedNanos = -StreamConnections.DIAL_GAP_NANOS;
 
     Outbound(String node) {
       peer = cluster.node(node);
@@ -63,7 +62,7 @@ final class SimStreams implements Routing.Network {
     }
 
     void dial() {
-      if (early != null || cluster.time.now() - dialedNanos < DIAL_GAP_NANOS) {
+      if (early != null || cluster.time.now() - dialedNanos < StreamConnections.DIAL_GAP_NANOS) {
         return;
       }
       dialedNanos = cluster.time.now();
@@ -72,7 +71,7 @@ final class SimStreams implements Routing.Network {
       // A lost SYN is repeated after a second, which is too late.
       long nanos = cluster.network.roundTripNanos(process.node, peer);
       process.inbox.later(
-          nanos == Network.LOST ? CONNECT_NANOS : nanos,
+          nanos == Network.LOST ? StreamConnections.CONNECT_MILLIS * MILLI : nanos,
           () -> {
             early = null;
             SimProcess target = process.run.process(peer.id);

@@ -48,7 +48,7 @@ public final class PhialNode implements NodeHandle {
   private static final Duration SETTINGS_POLL = Duration.ofSeconds(2);
 
   /** Clients get this long to hear that they should leave, before the slots move. */
-  private static final long DRAIN_NOTICE_MILLIS = 300;
+  public static final long DRAIN_NOTICE_MILLIS = 300;
 
   private final NodeConfig config;
   private final FormatLevels formats;

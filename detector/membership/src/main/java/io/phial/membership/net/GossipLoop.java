@@ -49,6 +49,9 @@ public final class GossipLoop extends VerticleBase {
   /** A connection between members is closed after this time without traffic. */
   public static final long IDLE_NANOS = Nanos.MINUTE;
 
+  /** The timeout for connecting to a member. */
+  public static final int CONNECT_TIMEOUT_MILLIS = 500;
+
   /** Maximum age of a snapshot's statistics. Verdicts are published immediately. */
   public static final long SNAPSHOT_NANOS = 1_000_000_000L;
 

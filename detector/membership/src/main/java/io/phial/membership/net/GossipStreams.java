@@ -46,7 +46,6 @@ final class GossipStreams {
   private static final int STRANGERS_BYTES_MAX = 8 * 1024 * 1024;
   private static final int WASTED_BYTES_MAX = 1024 * 1024;
   private static final int SMALL_FRAME_BYTES = 4096;
-  private static final int CONNECT_TIMEOUT_MILLIS = 500;
   private static final int STREAMS_MAX = 64;
   private static final int KEEP_ALIVES_PER_IDLE = 2;
   private static final int STRANGER_UNKNOWN_FRAMES_MAX = 8;
@@ -90,7 +89,7 @@ final class GossipStreams {
     this.client =
         vertx.createNetClient(
             new NetClientOptions()
-                .setConnectTimeout(CONNECT_TIMEOUT_MILLIS)
+                .setConnectTimeout(GossipLoop.CONNECT_TIMEOUT_MILLIS)
                 .setTcpNoDelay(true)
                 .setReconnectAttempts(0));
   }

@@ -38,7 +38,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class Delivery {
   private static final Logger LOG = LoggerFactory.getLogger(Delivery.class);
-  private static final Duration TIMEOUT = Duration.ofSeconds(8);
+
+  /** How long a receiver may take to answer. */
+  public static final Duration TIMEOUT = Duration.ofSeconds(8);
+
   private static final long WATCHDOG_MILLIS = 60_000;
   private static final long WATCHDOG_RETRY_MILLIS = 10_000;
   private static final long REJOIN_MILLIS = 20_000;

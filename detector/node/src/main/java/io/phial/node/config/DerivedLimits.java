@@ -72,7 +72,7 @@ public final class DerivedLimits {
   }
 
   /** An operation should outlast the time from the hang of a node to its DEAD verdict. */
-  static Duration operationTimeout(Duration stability) {
+  public static Duration operationTimeout(Duration stability) {
     return Duration.ofSeconds(Math.max(8, Math.min(60, stability.toSeconds() + 5)));
   }
 

@@ -41,7 +41,7 @@ public final class ExpectationCounts {
   private static final long SHARED_NANOS = 300_000_000L;
 
   /** For this long, the last complete count makes up for members that a takeover hides. */
-  private static final long BRIDGE_NANOS = 30_000_000_000L;
+  public static final long BRIDGE_NANOS = 30_000_000_000L;
 
   /**
    * What one node counted.

@@ -57,8 +57,13 @@ import org.slf4j.LoggerFactory;
  */
 public final class StreamConnections implements Routing.Network {
   private static final Logger LOG = LoggerFactory.getLogger(StreamConnections.class);
-  private static final int CONNECT_MILLIS = 900;
-  private static final long DIAL_GAP_NANOS = 200 * MILLI;
+
+  /** The timeout for connecting to a peer. */
+  public static final int CONNECT_MILLIS = 900;
+
+  /** The least time between two attempts to connect to a peer. */
+  public static final long DIAL_GAP_NANOS = 200 * MILLI;
+
   private static final int UNSENT_BYTES_MAX = 2 << 20;
 
   /** The receiver waits twice as long, so that no packet is written to a closed connection. */

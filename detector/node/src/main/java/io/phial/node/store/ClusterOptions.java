@@ -27,4 +27,16 @@ public record ClusterOptions(
     int busPort,
     List<String> members,
     Duration operationTimeout,
-    Duration startTimeout) {}
+    Duration startTimeout) {
+  /** Hazelcast removes a member that has been silent for this long. */
+  public static final int HEARTBEAT_TIMEOUT_SECONDS = 30;
+
+  /** How often Hazelcast looks for another half of its cluster to merge with. */
+  public static final int MERGE_SECONDS = 5;
+
+  /**
+   * Each member waits this much longer than the one before it, until it founds a cluster. Must
+   * exceed the spread of simultaneous starts. A shorter turn starts a lone member sooner.
+   */
+  public static final Duration FOUNDER_TURN = Duration.ofSeconds(4);
+}

@@ -18,16 +18,14 @@ import org.slf4j.LoggerFactory;
  * its own, and Hazelcast takes many seconds to merge them.
  *
  * <p>A member joins as soon as a peer listens. Failing that, the first configured member founds the
- * cluster immediately, and each later one waits one {@link #TURN} longer. Addresses of one DNS name
- * rank in ascending order. A name that resolves to no other member is retried for one turn, since
- * DNS may lag. A listener that gossip does not know is awaited but not joined: it may be
- * misconfigured, or be this node.
+ * cluster immediately, and each later one waits one {@link ClusterOptions#FOUNDER_TURN} longer.
+ * Addresses of one DNS name rank in ascending order. A name that resolves to no other member is
+ * retried for one turn, since DNS may lag. A listener that gossip does not know is awaited but not
+ * joined: it may be misconfigured, or be this node.
  *
  * <p>Blocking, single-use and not thread-safe.
  */
 final class FounderElection {
-  /** Must exceed the spread of simultaneous starts. A shorter turn starts a lone member sooner. */
-  static final Duration TURN = Duration.ofSeconds(4);
 
   /** How long to wait for gossip to discover a listening member. */
   static final Duration UNKNOWN_MAX = Duration.ofSeconds(10);
@@ -64,7 +62,7 @@ final class FounderElection {
       List<InetSocketAddress> present =
           members.stream().filter(member -> !isOwn(member) && listens(member)).toList();
       isFirst = present.isEmpty();
-      long own = TURN.multipliedBy(turn(members)).toNanos();
+      long own = ClusterOptions.FOUNDER_TURN.multipliedBy(turn(members)).toNanos();
       long wait = present.isEmpty() ? own : Math.max(own, UNKNOWN_MAX.toNanos());
       long most = Math.min(wait, options.startTimeout().toNanos() / 2);
       if (present.stream().anyMatch(isPeer) || System.nanoTime() - begun >= most) {

@@ -44,10 +44,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class HazelcastCluster implements ClusterStore {
   private static final Logger LOG = LoggerFactory.getLogger(HazelcastCluster.class);
-  private static final long PROBE_MILLIS = 1_500;
+
+  /** The time between two probes of the store. */
+  public static final long PROBE_MILLIS = 1_500;
 
   /** An idle store answers only the probes, and one of them may be late. */
-  private static final long USABLE_SILENCE_NANOS = 2 * PROBE_MILLIS * Nanos.MILLI;
+  public static final long USABLE_SILENCE_NANOS = 2 * PROBE_MILLIS * Nanos.MILLI;
 
   private static final long REOPEN_SECONDS = 3;
   private static final int STOP_SECONDS_MAX = 40;

@@ -164,14 +164,14 @@ final class HazelcastSettings {
     set(config, "hazelcast.max.wait.seconds.before.join", 2);
     set(config, "hazelcast.max.join.seconds", options.startTimeout().toSeconds());
     set(config, "hazelcast.connect.all.wait.seconds", 5);
-    set(config, "hazelcast.merge.first.run.delay.seconds", 5);
-    set(config, "hazelcast.merge.next.run.delay.seconds", 5);
+    set(config, "hazelcast.merge.first.run.delay.seconds", ClusterOptions.MERGE_SECONDS);
+    set(config, "hazelcast.merge.next.run.delay.seconds", ClusterOptions.MERGE_SECONDS);
     set(config, "hazelcast.graceful.shutdown.max.wait", 5);
   }
 
   private static void failures(Config config) {
     set(config, "hazelcast.heartbeat.interval.seconds", 1);
-    set(config, "hazelcast.max.no.heartbeat.seconds", 30);
+    set(config, "hazelcast.max.no.heartbeat.seconds", ClusterOptions.HEARTBEAT_TIMEOUT_SECONDS);
     // Despite its name, this is also how often a new master asks each member before it drops that
     // member. With the pause below, members have about 11 s to learn that the old master died.
     set(config, "hazelcast.mastership.claim.timeout.seconds", 120);

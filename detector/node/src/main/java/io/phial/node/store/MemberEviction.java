@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * then removes the member immediately, and the others mark it as suspect. If the master itself
  * hangs, the oldest member that suspects all older ones takes over. Every survivor must therefore
  * make the call. If the internals change, one warning is logged and Hazelcast's own heartbeat
- * detects the failure up to 30 s later.
+ * detects the failure up to {@value ClusterOptions#HEARTBEAT_TIMEOUT_SECONDS} s later.
  */
 final class MemberEviction {
   /** The internal call. Injectable so that tests can simulate its absence. */

@@ -38,7 +38,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class ViewCoordinator extends VerticleBase {
   private static final Logger LOG = LoggerFactory.getLogger(ViewCoordinator.class);
-  private static final long STEP_MILLIS = 250;
+
+  /** The time between two steps. */
+  public static final long STEP_MILLIS = 250;
+
   private static final long READ_NANOS = 1_000_000_000L;
   private static final long UNHEARD_NANOS = 10_000_000_000L;
   private static final long STAND_IN_NANOS = 5_000_000_000L;

@@ -31,13 +31,13 @@ class FounderElectionTest {
   @Test
   void shouldFoundAtOnceWhenItIsTheFirst() {
     assertThat(awaitMillis(turn(ports.get(0), new AtomicBoolean())))
-        .isLessThan(FounderElection.TURN.toMillis());
+        .isLessThan(ClusterOptions.FOUNDER_TURN.toMillis());
   }
 
   @Test
   void shouldWaitOneTurnWhenItIsTheSecondAndNobodyComes() {
     assertThat(awaitMillis(turn(ports.get(1), new AtomicBoolean())))
-        .isGreaterThanOrEqualTo(FounderElection.TURN.toMillis());
+        .isGreaterThanOrEqualTo(ClusterOptions.FOUNDER_TURN.toMillis());
   }
 
   @Test
@@ -80,6 +80,6 @@ class FounderElectionTest {
   void shouldFoundAtOnceWithoutOthers() {
     ClusterOptions options = ClusterFixture.options("n", "c", "127.0.0.1", ports.get(0), List.of());
     assertThat(awaitMillis(new FounderElection(options, any -> true, () -> false)))
-        .isLessThan(FounderElection.TURN.toMillis());
+        .isLessThan(ClusterOptions.FOUNDER_TURN.toMillis());
   }
 }

@@ -50,7 +50,10 @@ import java.util.function.Consumer;
  */
 public final class HttpIngress {
   private static final int RETRY_MILLIS = 1000;
-  private static final int REPEAT_MILLIS = 250;
+
+  /** The pause before an outdated statement is sent to its owner again. */
+  public static final int REPEAT_MILLIS = 250;
+
   private static final int REPEATS_MAX = 32;
   private static final byte[] NO_PAYLOAD = {};
 
