@@ -39,7 +39,6 @@ import java.util.function.Predicate;
  * and {@code ClusterSurvey} do. Requests between nodes need the store.
  */
 final class SimAlerts implements AlertEvaluator.Port {
-
   private final SimProcess process;
   private final AlertEvaluator evaluator;
   private final Map<String, String> logged = new TreeMap<>();

@@ -31,7 +31,6 @@ import java.util.function.Consumer;
  * ExpectationCounts} do. The real owners decide who is missing and who is live.
  */
 final class SimExpectations {
-
   record Counts(List<Survey.Group> groups, boolean isPartial) {}
 
   static final Changes.Author OPERATOR = new Changes.Author("operator", "*");

@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 /** One node's TCP connections to the others, as {@code StreamConnections} keeps them. */
 final class SimStreams implements Routing.Network {
-
   /** About the size of a beat in a stream. */
   private static final int BEAT_BYTES = 32;
 

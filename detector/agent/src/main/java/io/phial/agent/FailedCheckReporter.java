@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  * {@link #tell}.
  */
 final class FailedCheckReporter {
-
   private final Predicate<FailedCheck> send;
   private final long limitNanos;
   private String told = "";

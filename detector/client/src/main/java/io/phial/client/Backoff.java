@@ -15,9 +15,7 @@ final class Backoff {
   /** The least delay after a refused token. Another node may already have the new signing key. */
   static final long REFUSED_NANOS = 500_000_000L;
 
-  /**
-   * A node that has refused a listed client waits for it a little longer than this after the delay.
-   */
+  /** Must be shorter than the time that a node waits for a refused client after the delay. */
   private static final long AFTER_REFUSAL_NANOS_MAX = 10_000_000_000L;
 
   private static final long NANOS_MIN = 250_000_000L;

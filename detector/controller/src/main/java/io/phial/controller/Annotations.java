@@ -23,7 +23,6 @@ import java.util.stream.LongStream;
  */
 record Annotations(
     boolean isAsked, long probeMillis, Map<String, String> values, List<String> problems) {
-
   private static final String PREFIX = "phial.io/";
 
   /** A sidecar waits no longer for its program to start. */

@@ -27,7 +27,6 @@ import java.util.stream.Collectors;
 
 /** Calls the nodes over HTTP. Not thread-safe. */
 final class HttpNodes implements Nodes {
-
   /** The interval that the controller declares for its own beats. */
   static final long INTERVAL_NANOS = 10 * Nanos.SECOND;
 

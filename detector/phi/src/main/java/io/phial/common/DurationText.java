@@ -11,7 +11,6 @@ import java.time.Duration;
 
 /** Writes durations for people: {@code 250ms}, {@code 1.5s}, {@code 5m}, {@code 2h30m}. */
 public final class DurationText {
-
   private DurationText() {}
 
   /** Writes a configured duration, without rounding. */

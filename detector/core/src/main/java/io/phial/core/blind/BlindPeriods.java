@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * {@code Shard.blindness}, so no delay goes untold. Use it only on the shard's thread.
  */
 public final class BlindPeriods {
-
   /** A shorter lag of reports is normal. */
   public static final long LATE_NANOS = 500 * MILLI;
 

@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  * else when its grant expires.
  */
 public final class Ejections {
-
   /** If too many pods are ejected because others went away, that ends within this time. */
   private static final long EXCESS_NANOS_MAX = 10 * Nanos.SECOND;
 

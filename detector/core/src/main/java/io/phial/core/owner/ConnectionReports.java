@@ -18,7 +18,6 @@ import io.phial.core.spec.ClientSpec;
 
 /** Applies the openings and ends of connections. The youngest connection speaks for its client. */
 final class ConnectionReports extends ReportRules {
-
   private final RunReports runs;
 
   ConnectionReports(Senders senders, RunReports runs) {

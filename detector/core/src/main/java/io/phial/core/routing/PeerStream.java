@@ -29,7 +29,6 @@ import org.jspecify.annotations.Nullable;
  * gives each report an age without any agreement on the time of day.
  */
 final class PeerStream {
-
   /** The pause between two ticks must not look like a lag. */
   static final long TICK_NANOS = BlindPeriods.LATE_NANOS / 2;
 

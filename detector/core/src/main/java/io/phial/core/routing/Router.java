@@ -59,7 +59,9 @@ public final class Router {
 
   private static final Reply.Refused STARTING = new Reply.Refused(UNDELIVERED, "starting", 500);
 
-  /** How long a kept report waits for its answer. Its client must still be listening then. */
+  /**
+   * How long a kept report waits for its answer. That ends before its client stops repeating it.
+   */
   public static final long CONFIRMATION_NANOS = ProtocolTimes.STATEMENT_NANOS * 4 / 5;
 
   private static final long RETRY_NANOS = 250 * MILLI;

@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * touches only the client's record.
  */
 final class BeatHandler {
-
   /** Stored when a client's last sequence number is unknown. */
   static final int UNKNOWN = 0;
 

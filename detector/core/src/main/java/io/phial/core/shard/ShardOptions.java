@@ -41,7 +41,6 @@ public record ShardOptions(
     long deadRetentionNanos,
     List<Profile> profiles,
     long silenceNanosMax) {
-
   /** The tick of a node's shards. */
   public static final long TICK_NANOS = 10 * MILLI;
 

@@ -24,7 +24,6 @@ public record IntervalPreferences(
     boolean background,
     int natLimitSeconds,
     boolean viaBroker) {
-
   /** The client keeps its declared interval. */
   public static final IntervalPreferences NONE = new IntervalPreferences(false, false, 0, false, 0);
 

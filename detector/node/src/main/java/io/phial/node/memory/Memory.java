@@ -51,7 +51,7 @@ public final class Memory {
   private static final long REMOVAL_MILLIS = TimeUnit.DAYS.toMillis(90);
   private static final long SHORT_REMOVAL_MILLIS = TimeUnit.DAYS.toMillis(7);
 
-  /** A crash may lose the unconfirmed changes of this last stretch of time. */
+  /** A crash may lose unconfirmed changes that are younger than this. */
   private static final long UNSAVED_MILLIS_MAX = 2_000;
 
   /**

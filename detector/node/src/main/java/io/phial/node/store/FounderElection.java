@@ -26,7 +26,6 @@ import org.slf4j.LoggerFactory;
  * <p>Blocking, single-use and not thread-safe.
  */
 final class FounderElection {
-
   /** How long to wait for gossip to discover a listening member. */
   static final Duration UNKNOWN_MAX = Duration.ofSeconds(10);
 
