@@ -35,6 +35,7 @@
 
   <modules>
     <module>detector/testkit</module>
+    <module>detector/common</module>
     <module>detector/phi</module>
     <module>detector/protocol</module>
     <module>detector/membership</module>
@@ -144,6 +145,11 @@
       <dependency>
         <groupId>io.phial</groupId>
         <artifactId>phial-testkit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.phial</groupId>
+        <artifactId>phial-common</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -854,7 +860,7 @@
               <!-- Internal types get no page, but the tool must find them. -->
               <additionalOptions>-sourcepath '${project.build.sourceDirectory}'</additionalOptions>
               <sourceFileExcludes>
-                <exclude>io/phial/phi/**</exclude>
+                <exclude>io/phial/phi/model/**</exclude>
                 <exclude>io/phial/common/**</exclude>
                 <exclude>io/phial/membership/gossip/**</exclude>
                 <exclude>io/phial/membership/wire/**</exclude>
@@ -922,7 +928,7 @@
                 <onlyModified>true</onlyModified>
                 <!-- Public, but not among the supported types of docs/reference/sdk.md. -->
                 <excludes>
-                  <exclude>io.phial.phi</exclude>
+                  <exclude>io.phial.phi.model</exclude>
                   <exclude>io.phial.common</exclude>
                   <exclude>io.phial.protocol</exclude>
                   <exclude>io.phial.membership.gossip</exclude>

@@ -21,6 +21,10 @@
   <dependencies>
     <dependency>
       <groupId>io.phial</groupId>
+      <artifactId>phial-phi</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.phial</groupId>
       <artifactId>phial-protocol</artifactId>
     </dependency>
     <dependency>

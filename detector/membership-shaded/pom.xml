@@ -30,6 +30,10 @@
     </dependency>
     <dependency>
       <groupId>io.phial</groupId>
+      <artifactId>phial-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.phial</groupId>
       <artifactId>phial-phi</artifactId>
     </dependency>
     <dependency>
@@ -51,6 +55,7 @@
         <configuration>
           <artifactSet>
             <excludes>
+              <exclude>io.phial:phial-common</exclude>
               <exclude>io.phial:phial-phi</exclude>
               <exclude>org.jspecify:jspecify</exclude>
             </excludes>

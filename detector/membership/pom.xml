@@ -27,6 +27,10 @@
     </dependency>
     <dependency>
       <groupId>io.phial</groupId>
+      <artifactId>phial-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.phial</groupId>
       <artifactId>phial-phi</artifactId>
     </dependency>
     <dependency>

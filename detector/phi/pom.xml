@@ -26,6 +26,11 @@
     </dependency>
     <dependency>
       <groupId>io.phial</groupId>
+      <artifactId>phial-common</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.phial</groupId>
       <artifactId>phial-testkit</artifactId>
       <scope>test</scope>
     </dependency>

@@ -26,7 +26,7 @@
     </dependency>
     <dependency>
       <groupId>io.phial</groupId>
-      <artifactId>phial-phi</artifactId>
+      <artifactId>phial-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.phial</groupId>

@@ -68,6 +68,7 @@
       <arg value="completion"/>
     </java>
 
+    <library module="detector/common" id="phial-common"/>
     <library module="detector/phi" id="phial-phi"/>
     <library module="detector/protocol" id="phial-protocol"/>
     <library module="detector/membership" id="phial-membership"/>

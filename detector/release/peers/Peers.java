@@ -1,7 +1,7 @@
-import io.phial.PhiAccrualDetector;
 import io.phial.membership.MemberState;
 import io.phial.membership.Membership;
 import io.phial.membership.MembershipOptions;
+import io.phial.phi.PhiAccrualDetector;
 
 /** A user's program. .ci/release runs it with the archive's libraries, and limits its time. */
 public class Peers {

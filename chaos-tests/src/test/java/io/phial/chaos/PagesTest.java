@@ -50,7 +50,7 @@ class PagesTest {
   @ParameterizedTest
   @CsvSource({
     "sdk, node/src/test/java/io/phial/node/SdkExamplesTest",
-    "phi-detector, phi/src/test/java/io/phial/PhiAccrualDetectorTest"
+    "phi-detector, phi/src/test/java/io/phial/phi/PhiAccrualDetectorTest"
   })
   void shouldShowOnlyCompiledExamples(String page, String test) throws IOException {
     String source = Files.readString(Path.of("../detector", test + ".java"));

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class PublicApiIT {
   /** These are public only for Phial's other packages. */
   private static final String INTERNAL =
-      "io\\.phial\\.((phi|common|protocol|membership\\.(gossip|wire|net))\\..*|client\\.(FailedChecks|access\\.(?!CredentialsBuilder).*)"
+      "io\\.phial\\.((phi\\.model|common|protocol|membership\\.(gossip|wire|net))\\..*|client\\.(FailedChecks|access\\.(?!CredentialsBuilder).*)"
           + "|harness\\.(Host|Leftovers|NetLab|PortBlock|TimelinePage))";
 
   static List<String> modules() throws IOException {
@@ -60,7 +60,7 @@ class PublicApiIT {
   @Test
   void shouldKeepTheMembershipLibrarySmall() throws IOException {
     long bytes = 0;
-    for (String module : List.of("phi", "membership")) {
+    for (String module : List.of("common", "phi", "membership")) {
       Path folder = Path.of("../detector", module, "target");
       try (var jars = Files.newDirectoryStream(folder, "phial-*{[0-9],SNAPSHOT}.jar")) {
         bytes += Files.size(jars.iterator().next());
@@ -79,6 +79,7 @@ class PublicApiIT {
   private static Stream<JavaClass> visibleTypes(String module) throws IOException {
     Path[] folders =
         Stream.of(
+                "../detector/common",
                 "../detector/phi",
                 "../detector/protocol",
                 "../detector/membership",

@@ -1,6 +1,6 @@
 package io.phial.chaos.detectors;
 
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 
 /** Phial's model alone, without the floor and the ceiling. */
 final class PhialPhi extends Detector {

@@ -1,7 +1,7 @@
 package io.phial.chaos.qos;
 
 import static io.phial.chaos.qos.QosReport.format;
-import static io.phial.phi.SilenceLimits.CEILING_INTERVALS;
+import static io.phial.phi.model.SilenceLimits.CEILING_INTERVALS;
 
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;

@@ -1,7 +1,7 @@
 package io.phial.chaos.qos;
 
 import static io.phial.chaos.qos.QosReport.format;
-import static io.phial.phi.SilenceLimits.CEILING_INTERVALS;
+import static io.phial.phi.model.SilenceLimits.CEILING_INTERVALS;
 import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 

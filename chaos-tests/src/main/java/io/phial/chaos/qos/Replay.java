@@ -1,8 +1,8 @@
 package io.phial.chaos.qos;
 
-import io.phial.PhiAccrualDetector;
-import io.phial.phi.PhiModel;
-import io.phial.phi.SilenceLimits;
+import io.phial.phi.PhiAccrualDetector;
+import io.phial.phi.model.PhiModel;
+import io.phial.phi.model.SilenceLimits;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.phial.bench;
 
-import io.phial.phi.SingleSubjectPhi;
+import io.phial.phi.model.SingleSubjectPhi;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -2,7 +2,7 @@ package io.phial.bench;
 
 import static io.phial.bench.Fleet.SECOND;
 
-import io.phial.PhiAccrualDetector;
+import io.phial.phi.PhiAccrualDetector;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;

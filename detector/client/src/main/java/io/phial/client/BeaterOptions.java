@@ -7,7 +7,7 @@ import static io.phial.common.Nanos.MILLI;
 import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.common.DurationText;
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.ClientTraits;
 import java.util.List;

@@ -24,7 +24,7 @@ class CorePurityTest {
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
           .importPackages(
               "io.phial.core",
-              "io.phial.phi",
+              "io.phial.phi.model",
               "io.phial.common",
               "io.phial.protocol",
               "io.phial.membership.gossip",

@@ -21,7 +21,7 @@ import io.phial.membership.wire.Announcement;
 import io.phial.membership.wire.FormatLevels;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.NodeInfoCodec;
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import io.phial.protocol.BeatCodec;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.FailedCheck;

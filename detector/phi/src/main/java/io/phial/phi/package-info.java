@@ -1,3 +1,3 @@
-/** Computes phi from one sender's own arrival times, and the limits between which it decides. */
+/** The phi accrual failure detector, for heartbeats that an application receives itself. */
 @org.jspecify.annotations.NullMarked
 package io.phial.phi;

@@ -72,7 +72,7 @@ final class NextVersion {
     args.addAll(List.of("-d", directory.toString(), helper.toString()));
     for (String line : PATCHES.lines().toList()) {
       String[] patch = line.split(" \\| ", 3);
-      String module = patch[0].substring(0, patch[0].indexOf('/')).replace("common", "phi");
+      String module = patch[0].substring(0, patch[0].indexOf('/'));
       Path source = Path.of("../detector", module, "src/main/java/io/phial", patch[0] + ".java");
       Path copy = directory.resolve(source.getFileName());
       if (!Files.exists(copy)) {

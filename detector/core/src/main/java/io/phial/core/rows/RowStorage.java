@@ -1,6 +1,6 @@
 package io.phial.core.rows;
 
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import java.util.Arrays;
 
 /**

@@ -5,7 +5,7 @@ import io.phial.common.OptionalFields;
 import io.phial.common.WirePrimitives;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Cron;
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

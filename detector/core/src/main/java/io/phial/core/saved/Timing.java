@@ -10,7 +10,7 @@ import io.phial.common.WirePrimitives;
 import io.phial.core.memory.MajorityClock;
 import io.phial.core.placement.Slots;
 import io.phial.core.spec.ClientSpec;
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

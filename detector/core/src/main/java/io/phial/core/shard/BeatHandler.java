@@ -5,7 +5,7 @@ import io.phial.core.blind.BlindPeriod.Scope;
 import io.phial.core.blind.BlindPeriods;
 import io.phial.core.rows.RowStorage;
 import io.phial.core.saved.Evidence;
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.Set;

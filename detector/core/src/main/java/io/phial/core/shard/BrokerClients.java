@@ -8,7 +8,7 @@ import io.phial.Verdict;
 import io.phial.core.blind.BlindPeriods;
 import io.phial.core.rows.RowStorage;
 import io.phial.core.saved.Evidence;
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 
 /**
  * Applies what the MQTT broker reports to the clients of one shard. Use it only on the shard's

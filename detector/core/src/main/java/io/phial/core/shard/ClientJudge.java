@@ -13,7 +13,7 @@ import io.phial.core.saved.EnumCodes;
 import io.phial.core.saved.Evidence;
 import io.phial.core.shard.VerdictChange.Onset;
 import io.phial.core.spec.Profiles;
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import io.phial.protocol.FailedCheck;
 import java.util.EnumMap;
 import java.util.Map;

@@ -4,7 +4,7 @@ import io.phial.Verdict;
 import io.phial.core.rows.RowStorage;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.spec.ClientSpec;
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import java.util.List;
 
 /** Answers the queries of a {@link Shard} that depend on the time. Changes no verdict. */

@@ -12,7 +12,7 @@ import io.phial.core.spec.IntervalPreferences;
 import io.phial.core.spec.Profile;
 import io.phial.core.spec.Profiles;
 import io.phial.core.spec.Watch;
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import io.phial.protocol.SessionMasterSecret;
 import java.util.List;
 import java.util.Objects;

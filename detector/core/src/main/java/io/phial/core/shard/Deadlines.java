@@ -11,7 +11,7 @@ import io.phial.core.blind.BlindPeriods;
 import io.phial.core.blind.BlindTime;
 import io.phial.core.rows.RowStorage;
 import io.phial.core.spec.Profile;
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import io.phial.protocol.ProtocolTimes;
 import java.util.List;
 

@@ -8,7 +8,7 @@ import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.IntervalPreferences;
 import io.phial.core.spec.IntervalRule;
 import io.phial.core.spec.Profile;
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import io.phial.protocol.IntervalCode;
 import java.time.Duration;
 

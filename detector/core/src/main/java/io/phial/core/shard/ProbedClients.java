@@ -5,7 +5,7 @@ import io.phial.common.Nanos;
 import io.phial.core.saved.Evidence;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.SpecBounds;
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import io.phial.protocol.CallResult;
 import java.util.HashSet;
 import java.util.Objects;

@@ -14,7 +14,7 @@ import io.phial.core.saved.PastVerdict;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.IntervalPreferences;
 import io.phial.core.spec.Schedule;
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import io.phial.protocol.FailedCheck;
 import java.util.Objects;
 

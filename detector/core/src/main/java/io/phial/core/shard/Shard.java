@@ -15,7 +15,7 @@ import io.phial.core.saved.Evidence;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
 import io.phial.core.spec.SpecBounds;
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import io.phial.protocol.CheckResults;
 import io.phial.protocol.FailedCheck;
 import java.util.ArrayList;

@@ -6,8 +6,8 @@ import static io.phial.common.Nanos.SECOND;
 
 import io.phial.core.spec.Profile;
 import io.phial.core.spec.Profiles;
-import io.phial.phi.PhiModel;
-import io.phial.phi.SilenceLimits;
+import io.phial.phi.model.PhiModel;
+import io.phial.phi.model.SilenceLimits;
 import java.util.List;
 
 /**

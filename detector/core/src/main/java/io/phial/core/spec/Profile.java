@@ -3,8 +3,8 @@ package io.phial.core.spec;
 import static io.phial.common.Bounds.check;
 
 import io.phial.common.Nanos;
-import io.phial.phi.PhiModel;
-import io.phial.phi.SilenceLimits;
+import io.phial.phi.model.PhiModel;
+import io.phial.phi.model.SilenceLimits;
 import io.phial.protocol.ClientTraits;
 import java.util.List;
 

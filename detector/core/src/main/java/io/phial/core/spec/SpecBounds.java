@@ -1,6 +1,6 @@
 package io.phial.core.spec;
 
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.ClientTraitsText;

@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.core.saved.ClientRecord;
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import org.junit.jupiter.api.Test;
 
 class AnnouncementTest {

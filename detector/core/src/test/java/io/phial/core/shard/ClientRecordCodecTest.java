@@ -15,7 +15,7 @@ import io.phial.core.saved.PastVerdict;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.IntervalPreferences;
 import io.phial.core.spec.Watch;
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;

@@ -2,7 +2,7 @@ package io.phial.membership.gossip;
 
 import io.phial.membership.MemberState;
 import io.phial.membership.wire.Rumour;
-import io.phial.phi.SingleSubjectPhi;
+import io.phial.phi.model.SingleSubjectPhi;
 import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;

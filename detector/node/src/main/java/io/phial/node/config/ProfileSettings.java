@@ -4,7 +4,7 @@ import io.phial.common.DurationText;
 import io.phial.common.Nanos;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Profile;
-import io.phial.phi.SilenceLimits;
+import io.phial.phi.model.SilenceLimits;
 import io.phial.protocol.ClientIds;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.phial.node.config;
 
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

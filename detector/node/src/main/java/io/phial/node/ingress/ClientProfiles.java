@@ -15,7 +15,7 @@ import io.phial.core.spec.Profiles;
 import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.DerivedLimits;
 import io.phial.node.config.NodeConfig;
-import io.phial.phi.PhiModel;
+import io.phial.phi.model.PhiModel;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.ProtocolTimes;

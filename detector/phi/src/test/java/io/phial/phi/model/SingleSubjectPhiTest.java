@@ -1,4 +1,4 @@
-package io.phial.phi;
+package io.phial.phi.model;
 
 import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;

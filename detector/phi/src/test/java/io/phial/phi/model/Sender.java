@@ -1,4 +1,4 @@
-package io.phial.phi;
+package io.phial.phi.model;
 
 import java.util.random.RandomGenerator;
 

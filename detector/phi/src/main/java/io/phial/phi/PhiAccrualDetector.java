@@ -1,10 +1,7 @@
-package io.phial;
+package io.phial.phi;
 
-import static io.phial.common.Bounds.check;
-import static io.phial.common.Nanos.SECOND;
-
-import io.phial.phi.PhiModel;
-import io.phial.phi.SilenceLimits;
+import io.phial.phi.model.PhiModel;
+import io.phial.phi.model.SilenceLimits;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.function.LongSupplier;
@@ -21,6 +18,8 @@ import java.util.function.LongSupplier;
  * <p>Thread-safe.
  */
 public final class PhiAccrualDetector {
+  private static final long BURST_NANOS_MAX = 1_000_000_000L;
+
   private static final long DUPLICATE_NANOS = 5_000_000;
   private static final int GAPS = 31;
 
@@ -73,8 +72,12 @@ public final class PhiAccrualDetector {
     boolean isInRange =
         expectedInterval.compareTo(Duration.ofMillis(10)) >= 0
             && expectedInterval.compareTo(Duration.ofDays(1)) <= 0;
-    check(isInRange, "expectedInterval", "10 ms to a day", expectedInterval);
-    check(threshold >= 0.5 && threshold <= 16, "threshold", "0.5 to 16", threshold);
+    if (!isInRange) {
+      throw new IllegalArgumentException(
+          "expectedInterval must be 10 ms to a day, was " + expectedInterval);
+    } else if (!(threshold >= 0.5 && threshold <= 16)) {
+      throw new IllegalArgumentException("threshold must be 0.5 to 16, was " + threshold);
+    }
     this.threshold = threshold;
     this.nanoClock = nanoClock;
     lastNanos = nanoClock.getAsLong();
@@ -93,7 +96,7 @@ public final class PhiAccrualDetector {
       burstStartNanos = now;
     }
     // After a stall, queued beats come all at once. Short gaps count only if they go on.
-    boolean counts = hasHeard && (gap >= interval / 4 || now - burstStartNanos > SECOND);
+    boolean counts = hasHeard && (gap >= interval / 4 || now - burstStartNanos > BURST_NANOS_MAX);
     long measured = counts ? medianAfter(gap) : 0;
     if (measured > 0 && Math.abs(measured - interval) > interval / 10) {
       PhiModel.changeInterval(state, 0, measured, now);

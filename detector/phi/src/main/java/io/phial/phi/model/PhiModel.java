@@ -1,6 +1,5 @@
-package io.phial.phi;
+package io.phial.phi.model;
 
-import io.phial.common.Nanos;
 import java.nio.ByteBuffer;
 
 /**
@@ -36,7 +35,7 @@ public final class PhiModel {
   public static final int EXPORT_BYTES_MAX = 40;
 
   /** Maximum interval. Longer intervals are clamped. */
-  public static final long INTERVAL_NANOS_MAX = 7 * Nanos.DAY;
+  public static final long INTERVAL_NANOS_MAX = 7 * 86_400_000_000_000L;
 
   /** Minimum interval. Shorter intervals are clamped. */
   public static final long INTERVAL_NANOS_MIN = 1_000_000L;

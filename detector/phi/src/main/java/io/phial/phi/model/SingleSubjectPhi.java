@@ -1,4 +1,4 @@
-package io.phial.phi;
+package io.phial.phi.model;
 
 /**
  * {@link PhiModel} for one peer that numbers its beats. It starts without the careful first guess,

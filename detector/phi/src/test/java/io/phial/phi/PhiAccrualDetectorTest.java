@@ -1,4 +1,4 @@
-package io.phial;
+package io.phial.phi;
 
 import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;

@@ -1,4 +1,4 @@
-package io.phial.phi;
+package io.phial.phi.model;
 
 /** The shortest and the longest silence before DEAD. Phi decides only between the two. */
 public final class SilenceLimits {

@@ -1,8 +1,8 @@
-package io.phial.phi;
+package io.phial.phi.model;
 
 import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
-import static io.phial.phi.Sender.AT;
+import static io.phial.phi.model.Sender.AT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 

@@ -1,4 +1,4 @@
-package io.phial.phi;
+package io.phial.phi.model;
 
 /**
  * Reads and writes the fields of one sender's history, which fills {@value PhiModel#WORDS} longs.

@@ -1,4 +1,4 @@
-package io.phial.phi;
+package io.phial.phi.model;
 
 /**
  * Finds out that a sender beats at another interval than it declared.

@@ -1,3 +1,0 @@
-/** The phi accrual detector, and the values that all of Phial's libraries share. */
-@org.jspecify.annotations.NullMarked
-package io.phial;
