@@ -1,9 +1,9 @@
 package io.phial.chaos.sim;
 
 import static io.phial.chaos.sim.Scheduler.SECOND;
-import static io.phial.membership.MemberState.ALIVE;
-import static io.phial.membership.MemberState.DEAD;
-import static io.phial.membership.MemberState.LEFT;
+import static io.phial.membership.gossip.PeerState.ALIVE;
+import static io.phial.membership.gossip.PeerState.DEAD;
+import static io.phial.membership.gossip.PeerState.LEFT;
 
 import io.phial.chaos.sim.SimCluster.Detection;
 import io.phial.chaos.sim.SimCluster.Verdict;

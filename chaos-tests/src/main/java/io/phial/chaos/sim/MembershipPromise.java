@@ -1,14 +1,14 @@
 package io.phial.chaos.sim;
 
 import static io.phial.chaos.sim.Scheduler.SECOND;
-import static io.phial.membership.MemberState.ALIVE;
-import static io.phial.membership.MemberState.SUSPECT;
-import static io.phial.membership.MemberState.UNREACHABLE;
+import static io.phial.membership.gossip.PeerState.ALIVE;
+import static io.phial.membership.gossip.PeerState.SUSPECT;
+import static io.phial.membership.gossip.PeerState.UNREACHABLE;
 
 import io.phial.chaos.sim.Network.Rule;
 import io.phial.chaos.sim.SimCluster.Verdict;
-import io.phial.membership.MemberState;
 import io.phial.membership.gossip.GossipOptions;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -260,7 +260,7 @@ final class MembershipPromise {
     boolean isOfSilence =
         verdict.is(UNREACHABLE)
             || (wasLive
-                && verdict.is(MemberState.DEAD)
+                && verdict.is(PeerState.DEAD)
                 && verdict.event().reason().contains("evidence: silence"));
     if (loss == 0 && isOfSilence && !wasApart[observer][subject]) {
       violated("accuracy", verdict.toString());

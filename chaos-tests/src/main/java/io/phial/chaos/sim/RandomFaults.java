@@ -2,7 +2,7 @@ package io.phial.chaos.sim;
 
 import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
-import static io.phial.membership.MemberState.SUSPECT;
+import static io.phial.membership.gossip.PeerState.SUSPECT;
 
 import io.phial.chaos.sim.Network.Host;
 import io.phial.chaos.sim.Network.Rule;

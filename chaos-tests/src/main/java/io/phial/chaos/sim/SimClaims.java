@@ -1,7 +1,7 @@
 package io.phial.chaos.sim;
 
 import static io.phial.chaos.sim.Scheduler.SECOND;
-import static io.phial.membership.MemberState.DEAD;
+import static io.phial.membership.gossip.PeerState.DEAD;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 

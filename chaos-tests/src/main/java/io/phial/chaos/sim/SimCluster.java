@@ -1,16 +1,16 @@
 package io.phial.chaos.sim;
 
 import static io.phial.chaos.sim.Scheduler.SECOND;
-import static io.phial.membership.MemberState.DEAD;
-import static io.phial.membership.MemberState.UNREACHABLE;
+import static io.phial.membership.gossip.PeerState.DEAD;
+import static io.phial.membership.gossip.PeerState.UNREACHABLE;
 import static java.util.Objects.requireNonNull;
 
 import io.phial.Endpoint;
 import io.phial.chaos.sim.Network.Profile;
 import io.phial.common.MalformedFrameException;
-import io.phial.membership.MemberState;
 import io.phial.membership.gossip.GossipOptions;
 import io.phial.membership.gossip.PeerEvent;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.wire.AccusationKind;
 import io.phial.membership.wire.Frame;
 import io.phial.membership.wire.FrameCodec;
@@ -42,7 +42,7 @@ final class SimCluster {
 
   /** A change of state that an observer published. */
   record Verdict(long atNanos, SimNode observer, SimNode subject, PeerEvent event) {
-    boolean is(MemberState... states) {
+    boolean is(PeerState... states) {
       return Arrays.asList(states).contains(event.to());
     }
 
@@ -233,7 +233,7 @@ final class SimCluster {
   }
 
   /** Returns the time until the observer's first verdict with one of these states, or NaN. */
-  double millisUntil(SimNode observer, SimNode subject, long sinceNanos, MemberState... states) {
+  double millisUntil(SimNode observer, SimNode subject, long sinceNanos, PeerState... states) {
     for (Verdict v : verdicts) {
       if (v.observer == observer
           && v.subject == subject

@@ -15,9 +15,9 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
-import io.phial.membership.MemberState;
 import io.phial.membership.gossip.GossipProtocol;
 import io.phial.membership.gossip.PeerEvent;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.node.PhialNode;
@@ -336,12 +336,12 @@ final class SimProcess {
   }
 
   private void handle(PeerEvent event) {
-    if (event.node().id().equals(id) && event.from() == MemberState.DEAD) {
+    if (event.node().id().equals(id) && event.from() == PeerState.DEAD) {
       onOwnDeath();
       return;
     }
     events.service.onNodeVerdict(VerdictEvent.of(event, epochMillis()));
-    if (event.to() == MemberState.DEAD) {
+    if (event.to() == PeerState.DEAD) {
       store.memberDead(event.node().id(), event.incarnation());
     }
     viewLoop.post(views::step);
@@ -373,7 +373,7 @@ final class SimProcess {
   }
 
   private void trackPartitions() {
-    int away = gossip.ids(MemberState.UNREACHABLE, MemberState.DEAD).size();
+    int away = gossip.ids(PeerState.UNREACHABLE, PeerState.DEAD).size();
     eachOwner((owner, now) -> owner.shard().blind().nodesAway(away));
     boolean isMinority = !gossip.majority();
     if (isMinority != isInMinority) {
@@ -416,7 +416,7 @@ final class SimProcess {
 
   /** Returns the nodes that the API asks, including this one. */
   Set<String> nodesAsked() {
-    return gossip.ids(MemberState.ALIVE, MemberState.SUSPECT);
+    return gossip.ids(PeerState.ALIVE, PeerState.SUSPECT);
   }
 
   /** Returns a node's process if it answers this one, or null. */

@@ -3,16 +3,16 @@ package io.phial.chaos.sim;
 import static io.phial.chaos.sim.Network.Rule.cut;
 import static io.phial.chaos.sim.Network.Rule.loss;
 import static io.phial.chaos.sim.Scheduler.SECOND;
-import static io.phial.membership.MemberState.ALIVE;
-import static io.phial.membership.MemberState.DEAD;
-import static io.phial.membership.MemberState.SUSPECT;
-import static io.phial.membership.MemberState.UNREACHABLE;
+import static io.phial.membership.gossip.PeerState.ALIVE;
+import static io.phial.membership.gossip.PeerState.DEAD;
+import static io.phial.membership.gossip.PeerState.SUSPECT;
+import static io.phial.membership.gossip.PeerState.UNREACHABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.chaos.sim.Network.Profile;
 import io.phial.chaos.sim.Network.Rule;
-import io.phial.membership.MemberState;
 import io.phial.membership.gossip.GossipOptions;
+import io.phial.membership.gossip.PeerState;
 import java.util.List;
 import java.util.Random;
 import net.jqwik.api.Example;
@@ -169,7 +169,7 @@ class NetworkFaultsTest extends ScriptedCluster {
     long healedNanos = cluster.time.now();
     run(400);
     assertThat(member(n(1), n(2)).phi()).isLessThan(coarse.suspectPhi());
-    assertVerdicts(MemberState.values()).noneMatch(v -> v.atNanos() > healedNanos);
+    assertVerdicts(PeerState.values()).noneMatch(v -> v.atNanos() > healedNanos);
   }
 
   /** With two of four nodes left, a stall or restart must not leave one permanently impaired. */

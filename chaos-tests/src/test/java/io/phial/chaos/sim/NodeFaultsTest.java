@@ -3,17 +3,17 @@ package io.phial.chaos.sim;
 import static io.phial.chaos.sim.Network.Rule.cut;
 import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
-import static io.phial.membership.MemberState.ALIVE;
-import static io.phial.membership.MemberState.DEAD;
-import static io.phial.membership.MemberState.LEFT;
-import static io.phial.membership.MemberState.SUSPECT;
-import static io.phial.membership.MemberState.UNREACHABLE;
+import static io.phial.membership.gossip.PeerState.ALIVE;
+import static io.phial.membership.gossip.PeerState.DEAD;
+import static io.phial.membership.gossip.PeerState.LEFT;
+import static io.phial.membership.gossip.PeerState.SUSPECT;
+import static io.phial.membership.gossip.PeerState.UNREACHABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Endpoint;
 import io.phial.chaos.sim.Network.Profile;
-import io.phial.membership.MemberState;
 import io.phial.membership.gossip.GossipOptions;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -37,7 +37,7 @@ class NodeFaultsTest extends ScriptedCluster {
     start(seed, 3, GossipOptions.defaults(), delay(1));
     run(4);
     assertConverged();
-    assertVerdicts(MemberState.values()).hasSize(6);
+    assertVerdicts(PeerState.values()).hasSize(6);
     for (SimNode node : allBut()) {
       assertThat(node.subjects.keySet()).hasSize(2);
       PeerStatus other = member(node, allBut(node).get(0));

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.chaos.sim.Network.Profile;
 import io.phial.chaos.sim.Network.Rule;
 import io.phial.chaos.sim.SimCluster.Verdict;
-import io.phial.membership.MemberState;
 import io.phial.membership.gossip.GossipOptions;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import java.util.List;
 import java.util.StringJoiner;
@@ -74,18 +74,18 @@ abstract class ScriptedCluster {
   }
 
   /** Asserts on all verdicts since the start that give one of these states. */
-  ListAssert<Verdict> assertVerdicts(MemberState... states) {
+  ListAssert<Verdict> assertVerdicts(PeerState... states) {
     return assertThat(cluster.verdicts.stream().filter(v -> v.is(states)).toList())
         .as(log::toString);
   }
 
   /** Asserts on the seconds until the observer gave this verdict, which it must have. */
-  AbstractDoubleAssert<?> assertSeconds(SimNode observer, SimNode subject, MemberState to) {
+  AbstractDoubleAssert<?> assertSeconds(SimNode observer, SimNode subject, PeerState to) {
     double millis = cluster.millisUntil(observer, subject, sinceNanos, to);
     return assertThat(millis / 1e3).as(log::toString).isNotNaN();
   }
 
-  void assertState(List<SimNode> observers, List<SimNode> subjects, MemberState state) {
+  void assertState(List<SimNode> observers, List<SimNode> subjects, PeerState state) {
     for (SimNode observer : observers) {
       assertThat(subjects)
           .as(() -> "the view of " + observer + log)
@@ -94,12 +94,12 @@ abstract class ScriptedCluster {
   }
 
   void assertAllAlive() {
-    assertState(allBut(), allBut(), MemberState.ALIVE);
+    assertState(allBut(), allBut(), PeerState.ALIVE);
   }
 
   /** Asserts that no other node came under lasting suspicion. */
   void assertOnly(SimNode subject) {
-    assertVerdicts(MemberState.UNREACHABLE, MemberState.DEAD).allMatch(v -> v.subject() == subject);
+    assertVerdicts(PeerState.UNREACHABLE, PeerState.DEAD).allMatch(v -> v.subject() == subject);
   }
 
   void assertRefused(SimNode observer, SimNode subject) {

@@ -3,9 +3,9 @@ package io.phial.chaos.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.chaos.sim.Network.Profile;
-import io.phial.membership.MemberState;
 import io.phial.membership.gossip.GossipOptions;
 import io.phial.membership.gossip.PeerEvent;
+import io.phial.membership.gossip.PeerState;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayList;
@@ -87,16 +87,16 @@ class SimTest {
     one.pause();
     one.resume();
     assertThat(invariants.violations).isEmpty();
-    one.event(event(two, two.birth, MemberState.DEAD));
+    one.event(event(two, two.birth, PeerState.DEAD));
     assertThat(invariants.falseDeaths).isOne();
-    one.event(event(two, two.birth, MemberState.ALIVE));
-    one.event(event(two, two.birth - 1, MemberState.SUSPECT));
+    one.event(event(two, two.birth, PeerState.ALIVE));
+    one.event(event(two, two.birth - 1, PeerState.SUSPECT));
     assertThat(String.join("\n", invariants.violations))
         .contains("a majority can reach is never declared DEAD", "a paused node evicts no peers")
         .contains("a DEAD node returns only", "incarnations never go back");
   }
 
-  private static PeerEvent event(SimNode about, long incarnation, MemberState to) {
+  private static PeerEvent event(SimNode about, long incarnation, PeerState to) {
     return new PeerEvent(about.info, incarnation, null, to, 0, "made up");
   }
 

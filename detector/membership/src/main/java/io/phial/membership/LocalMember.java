@@ -1,6 +1,7 @@
 package io.phial.membership;
 
 import io.phial.Endpoint;
+import io.phial.membership.net.DuplicateIdException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -95,6 +96,8 @@ final class LocalMember implements Membership {
             "phial-membership needs Vert.x 5.1 or later and Netty 4.2; beside other versions, use phial-membership-shaded: "
                 + cause,
             cause);
+      } else if (cause instanceof DuplicateIdException) {
+        return new JoinException(String.valueOf(cause.getMessage()));
       } else if (cause instanceof JoinException) {
         return cause;
       }

@@ -5,6 +5,7 @@ import io.phial.Endpoint;
 import io.phial.common.Nanos;
 import io.phial.common.Xxh64;
 import io.phial.membership.gossip.PeerEvent;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.NodeInfo;
@@ -174,7 +175,7 @@ final class MemberList implements GossipLoop.Listener {
     byId.keySet().retainAll(listed);
     members = List.copyOf(byId.values());
     setStatus(now.majority() ? LocalStatus.MAJORITY : LocalStatus.MINORITY);
-    if (!hasMetPeer && now.ids(MemberState.ALIVE).size() > 1) {
+    if (!hasMetPeer && now.ids(PeerState.ALIVE).size() > 1) {
       hasMetPeer = true;
     }
   }
@@ -208,7 +209,8 @@ final class MemberList implements GossipLoop.Listener {
     statusListeners.forEach(Mailbox::cancel);
   }
 
-  private static Member toMember(NodeInfo node, MemberState state, double phi, String reason) {
+  private static Member toMember(NodeInfo node, PeerState seen, double phi, String reason) {
+    MemberState state = MemberState.valueOf(seen.name());
     Map<String, String> metadata = node.announcement().metadata();
     Member member = new Member(node.id(), addressOf(node.gossip()), state, phi, reason, metadata);
     String why = "its own health check does not pass";

@@ -8,7 +8,7 @@ import io.phial.core.memory.Row;
 import io.phial.core.placement.View;
 import io.phial.core.report.Message;
 import io.phial.core.saved.ServiceState;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.net.GossipLoop;
 import io.phial.node.alerts.AlertService;
 import io.phial.node.alerts.ClusterSurvey;
@@ -273,7 +273,7 @@ final class ClientMonitor {
     var goneNodes =
         new GoneNodes(
             memory,
-            id -> id.equals(config.node().id()) || gossip.all().ids(MemberState.ALIVE).contains(id),
+            id -> id.equals(config.node().id()) || gossip.all().ids(PeerState.ALIVE).contains(id),
             alerts::retireNode);
     return new ExpectationsApi(
         vertx, expectations, goneNodes, expectationCounts::get, routing, config, alerts::retire);
@@ -477,7 +477,7 @@ final class ClientMonitor {
       isCatchingUp = isBehind;
       shards.command((shard, now) -> shard.shard().blind().catchingUp(isBehind, now));
     }
-    gossip.all().ids(MemberState.SUSPECT, MemberState.UNREACHABLE).stream()
+    gossip.all().ids(PeerState.SUSPECT, PeerState.UNREACHABLE).stream()
         .filter(id -> !id.equals(config.node().id()) && memory.nodes().whoDeclaredGone(id) != null)
         .forEach(gossip::declareGone);
   }
@@ -571,7 +571,7 @@ final class ClientMonitor {
       isInMinority = isMinority;
       shards.command((shard, atNanos) -> shard.shard().blind().minority(isMinority, atNanos));
     }
-    int away = now.ids(MemberState.UNREACHABLE, MemberState.DEAD).size();
+    int away = now.ids(PeerState.UNREACHABLE, PeerState.DEAD).size();
     if (away != nodesAway) {
       nodesAway = away;
       shards.command((shard, atNanos) -> shard.shard().blind().nodesAway(away));

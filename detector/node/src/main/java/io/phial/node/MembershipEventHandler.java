@@ -1,8 +1,8 @@
 package io.phial.node;
 
 import io.netty.channel.Channel;
-import io.phial.membership.MemberState;
 import io.phial.membership.gossip.PeerEvent;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.net.GossipLoop;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.ViewStoreKind;
@@ -50,14 +50,14 @@ final class MembershipEventHandler implements GossipLoop.Listener {
 
   @Override
   public void onMemberEvent(PeerEvent event) {
-    if (event.node().id().equals(config.node().id()) && event.from() == MemberState.DEAD) {
+    if (event.node().id().equals(config.node().id()) && event.from() == PeerState.DEAD) {
       onOwnDeath(event);
       return;
     }
     VerdictEvent verdict = VerdictEvent.of(event, clients.epochMillis());
     TransitionLogger.log(verdict);
     events.onNodeVerdict(verdict);
-    if (event.to() == MemberState.DEAD) {
+    if (event.to() == PeerState.DEAD) {
       store.memberDead(event.node().id(), event.incarnation());
     }
     view.onMembersChanged();

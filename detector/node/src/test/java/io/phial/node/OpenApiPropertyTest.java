@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
 import io.phial.core.saved.Evidence;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.node.api.SummaryAnswer;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.vertx.core.Vertx;
@@ -198,7 +198,7 @@ class OpenApiPropertyTest {
   @Example
   void shouldDocumentWhatTheResponsesOfOneNodeDoNotShow() {
     assertThat(schema("Verdict").getJsonArray("enum")).containsAll(names(Verdict.values()));
-    assertThat(schema("NodeState").getJsonArray("enum")).containsAll(names(MemberState.values()));
+    assertThat(schema("NodeState").getJsonArray("enum")).containsAll(names(PeerState.values()));
     assertThat(
             schema("PastVerdict")
                 .getJsonObject("properties")

@@ -11,7 +11,7 @@ import io.phial.core.health.Expected;
 import io.phial.core.health.Health;
 import io.phial.core.memory.MajorityClock;
 import io.phial.core.saved.ClientRecord;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.protocol.PodIds;
 import java.util.ArrayList;
@@ -210,18 +210,18 @@ public record Survey(
     clients.blindness().forEach(one -> conditions.add(blind(one)));
     Set<String> wellNodes = new HashSet<>();
     for (PeerStatus node : nodes) {
-      MemberState state = node.state();
-      if (state == MemberState.DEAD || state == MemberState.UNREACHABLE) {
+      PeerState state = node.state();
+      if (state == PeerState.DEAD || state == PeerState.UNREACHABLE) {
         String reason = "this node is " + state + fateOfClients(state) + "; " + node.reason();
         long patienceMillis =
             Math.max(
-                state == MemberState.DEAD ? LOST_MILLIS : PROBLEM_MILLIS,
+                state == PeerState.DEAD ? LOST_MILLIS : PROBLEM_MILLIS,
                 node.hasRefused() ? 0 : machineWatch.millis);
         conditions.add(
             Condition.lostNode(node.node().id(), reason, patienceMillis)
                 .dated(Math.max(0, node.silenceNanos() / Nanos.MILLI), 0)
                 .with(lostWithMachine.getOrDefault(node.node().id(), Impact.WARNING)));
-      } else if (state == MemberState.ALIVE || state == MemberState.LEFT) {
+      } else if (state == PeerState.ALIVE || state == PeerState.LEFT) {
         wellNodes.add(node.node().id());
       }
     }
@@ -229,11 +229,11 @@ public record Survey(
         clients, conditions, metGroups, wellNodes, expected::hasMinimum, isRemoved, coverage);
   }
 
-  private String fateOfClients(MemberState state) {
+  private String fateOfClients(PeerState state) {
     if (coverage == Coverage.WHOLE) {
       return ", but all clients are still monitored";
     }
-    return coverage == Coverage.PARTIAL && state == MemberState.DEAD
+    return coverage == Coverage.PARTIAL && state == PeerState.DEAD
         ? ", and the other nodes are taking over its clients"
         : ", and its clients may not be monitored";
   }

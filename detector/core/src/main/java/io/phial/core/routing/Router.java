@@ -16,7 +16,7 @@ import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.spec.ClientSpec;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.StreamPacket;
@@ -238,15 +238,15 @@ public final class Router {
     List<String> reached = new ArrayList<>();
     for (PeerStatus member : members) {
       String id = member.node().id();
-      MemberState state = member.state();
+      PeerState state = member.state();
       if (id.equals(selfId)) {
         continue;
       }
-      if (state == MemberState.ALIVE || state == MemberState.SUSPECT) {
+      if (state == PeerState.ALIVE || state == PeerState.SUSPECT) {
         running.add(id);
         reached.add(id);
       } else if (member.pausing()
-          || (state == MemberState.UNREACHABLE && view != null && view.contains(id))) {
+          || (state == PeerState.UNREACHABLE && view != null && view.contains(id))) {
         running.add(id);
       }
     }
@@ -279,7 +279,7 @@ public final class Router {
   /** Returns for how long gossip had not heard a node that has died; 0 for any other node. */
   public long silenceOfDeadNanos(String node) {
     return members.stream()
-        .filter(member -> member.state() == MemberState.DEAD && member.node().id().equals(node))
+        .filter(member -> member.state() == PeerState.DEAD && member.node().id().equals(node))
         .mapToLong(member -> Math.max(1, member.silenceNanos()))
         .findAny()
         .orElse(0);

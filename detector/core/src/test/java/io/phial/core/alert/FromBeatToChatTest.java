@@ -22,7 +22,7 @@ import io.phial.core.shard.VerdictChange;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.IntervalPreferences;
 import io.phial.core.spec.Schedule;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.protocol.ClientIds;
@@ -328,7 +328,7 @@ class FromBeatToChatTest {
     return new PeerStatus(
         new NodeInfo("n2", "", at, at, at, at, 1),
         1,
-        MemberState.DEAD,
+        PeerState.DEAD,
         99,
         0,
         0,

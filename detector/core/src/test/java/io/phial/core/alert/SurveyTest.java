@@ -12,7 +12,7 @@ import io.phial.core.alert.Survey.Coverage;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.Blindness;
 import io.phial.core.health.Expected;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.wire.NodeInfo;
 import java.util.List;
@@ -151,7 +151,7 @@ class SurveyTest {
     "MINORITY, DEAD, and its clients may not be monitored"
   })
   void shouldSayWhetherTheClientsOfALostNodeAreMonitored(
-      Coverage coverage, MemberState state, String words) {
+      Coverage coverage, PeerState state, String words) {
     var at = new Endpoint("10.0.0.2", 7946);
     var lost =
         new PeerStatus(

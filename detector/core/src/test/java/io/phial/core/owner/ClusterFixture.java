@@ -33,7 +33,7 @@ import io.phial.core.shard.VerdictChange;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Profile;
 import io.phial.core.spec.Schedule;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.StreamPacket;
@@ -140,7 +140,7 @@ final class ClusterFixture {
   private final Set<String> dead = new HashSet<>();
 
   /** What gossip says about the nodes that were killed. */
-  MemberState stateOfDead = MemberState.DEAD;
+  PeerState stateOfDead = PeerState.DEAD;
 
   /** The nodes that, as gossip says, keep pausing. */
   final Set<String> pausing = new HashSet<>();
@@ -233,9 +233,7 @@ final class ClusterFixture {
                         1,
                         dead.contains(node.id())
                             ? stateOfDead
-                            : pausing.contains(node.id())
-                                ? MemberState.UNREACHABLE
-                                : MemberState.ALIVE,
+                            : pausing.contains(node.id()) ? PeerState.UNREACHABLE : PeerState.ALIVE,
                         0,
                         dead.contains(node.id()) ? silenceOfDeadNanos : 0,
                         0,

@@ -18,7 +18,7 @@ import io.phial.core.placement.Placement;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.report.Reply.Status;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -137,7 +137,7 @@ class TakeoverTest {
     f.n3.connect(tcp(1)).close();
     f.n1.isFrozen = true;
     f.pass(5_000);
-    f.stateOfDead = MemberState.UNREACHABLE;
+    f.stateOfDead = PeerState.UNREACHABLE;
     f.kill(f.n1);
     f.pass(6_000);
     assertThat(f.verdict()).isEqualTo(DEAD);

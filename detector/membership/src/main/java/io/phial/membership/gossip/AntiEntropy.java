@@ -1,6 +1,5 @@
 package io.phial.membership.gossip;
 
-import io.phial.membership.MemberState;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -107,7 +106,7 @@ final class AntiEntropy {
     int from = peers.isEmpty() ? 0 : random.nextInt(peers.size());
     for (int i = 0; i < peers.size(); i++) {
       RosterEntry peer = peers.get((from + i) % peers.size());
-      if (peer.listed == MemberState.ALIVE) {
+      if (peer.listed == PeerState.ALIVE) {
         return peer;
       }
     }

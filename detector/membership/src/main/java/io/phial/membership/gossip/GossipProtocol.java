@@ -4,7 +4,6 @@ import static io.phial.common.Bounds.check;
 
 import io.phial.Endpoint;
 import io.phial.common.Nanos;
-import io.phial.membership.MemberState;
 import io.phial.membership.wire.AccusationKind;
 import io.phial.membership.wire.Announcement;
 import io.phial.membership.wire.Frame;
@@ -207,7 +206,7 @@ public final class GossipProtocol {
   private boolean holdsItsId(RosterEntry known) {
     long knownNanos =
         known.heard ? Nanos.later(known.heardNanos, known.stateNanos) : known.stateNanos;
-    return (known.state == MemberState.ALIVE || known.state == MemberState.SUSPECT)
+    return (known.state == PeerState.ALIVE || known.state == PeerState.SUSPECT)
         && !known.isLost
         && known.pings <= Pinger.LOST_PINGS
         && (!isImpaired() || lastInputNanos - knownNanos < options.suspectSilenceNanosMin());
@@ -336,13 +335,13 @@ public final class GossipProtocol {
       // This prompts the peer to announce its return to all nodes, not only its observers.
       gossipSender.tell(from, RumourHandler.gone(peer));
     }
-    if (peer.state != MemberState.ALIVE) {
+    if (peer.state != PeerState.ALIVE) {
       roster.relent(peer, peer.phi(nowNanos), NodeReasonText.beatsAgain(silence), nowNanos);
     }
   }
 
   private void onLeave(RosterEntry peer, long nowNanos) {
-    roster.move(peer, MemberState.LEFT, 0, NodeReasonText.goodbye(), nowNanos);
+    roster.move(peer, PeerState.LEFT, 0, NodeReasonText.goodbye(), nowNanos);
     gossipSender.passOn(RumourHandler.gone(peer));
     assignments.update(nowNanos);
   }
@@ -540,12 +539,12 @@ public final class GossipProtocol {
   public List<PeerStatus> members(long nowNanos) {
     List<PeerStatus> members = new ArrayList<>();
     boolean pausing = !left && pauses.isPausing();
-    MemberState state = pausing ? MemberState.UNREACHABLE : MemberState.ALIVE;
+    PeerState state = pausing ? PeerState.UNREACHABLE : PeerState.ALIVE;
     members.add(
         new PeerStatus(
             gossipSender.self(),
             gossipSender.incarnation(),
-            left ? MemberState.LEFT : state,
+            left ? PeerState.LEFT : state,
             0,
             0,
             0,

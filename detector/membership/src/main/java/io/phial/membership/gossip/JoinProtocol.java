@@ -1,7 +1,6 @@
 package io.phial.membership.gossip;
 
 import io.phial.Endpoint;
-import io.phial.membership.MemberState;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -77,7 +76,7 @@ final class JoinProtocol {
     List<Endpoint> missing = new ArrayList<>();
     List<Endpoint> absentSeeds = new ArrayList<>(seeds);
     for (RosterEntry peer : roster.peers()) {
-      if (peer.state == MemberState.DEAD) {
+      if (peer.state == PeerState.DEAD) {
         missing.add(peer.node.gossip());
       }
       if (!peer.isGone()) {

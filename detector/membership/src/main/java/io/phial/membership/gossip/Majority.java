@@ -1,7 +1,6 @@
 package io.phial.membership.gossip;
 
 import io.phial.common.Nanos;
-import io.phial.membership.MemberState;
 import java.util.List;
 
 /** Decides from recent round trips whether this node reaches a majority. */
@@ -32,7 +31,7 @@ final class Majority {
     for (int i = 1; i < all.size(); i++) {
       RosterEntry peer = all.get(i);
       reached += isInReach(peer, nowNanos) ? 1 : 0;
-      expected += peer.isListedLive() || peer.listed == MemberState.UNREACHABLE ? 1 : 0;
+      expected += peer.isListedLive() || peer.listed == PeerState.UNREACHABLE ? 1 : 0;
     }
     return isEnough(reached, expected);
   }
@@ -57,8 +56,7 @@ final class Majority {
    */
   boolean isProvenWithout(RosterEntry subject, long nowNanos) {
     PeerObservation watch = roster.watch(subject);
-    boolean mayBe =
-        subject.listed == MemberState.UNREACHABLE && subject.isPinged && isHeld(nowNanos);
+    boolean mayBe = subject.listed == PeerState.UNREACHABLE && subject.isPinged && isHeld(nowNanos);
     long sinceNanos = Nanos.later(subject.listedNanos, nowNanos - options.voteNanosMax());
     long answers =
         mayBe
@@ -92,7 +90,7 @@ final class Majority {
         ? 0
         : (int)
             roster.peers().stream()
-                .filter(peer -> peer.state == MemberState.DEAD && peer.stateNanos - sinceNanos > 0)
+                .filter(peer -> peer.state == PeerState.DEAD && peer.stateNanos - sinceNanos > 0)
                 .filter(roster::holdsAddress)
                 .count();
   }

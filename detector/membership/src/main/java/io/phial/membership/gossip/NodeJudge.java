@@ -1,6 +1,5 @@
 package io.phial.membership.gossip;
 
-import io.phial.membership.MemberState;
 import io.phial.membership.wire.AccusationKind;
 import io.phial.membership.wire.GossipedNodeState;
 import io.phial.membership.wire.Rumour;
@@ -86,7 +85,7 @@ final class NodeJudge {
       boolean wasOnTrial = peer.isOnTrial;
       peer.isOnTrial =
           peer.isPinged
-              && peer.listed == MemberState.UNREACHABLE
+              && peer.listed == PeerState.UNREACHABLE
               && pinger.isBeforeSuccessor(peer)
               && nowNanos - peer.listedNanos >= options.stabilityNanos()
               && !isLossy(peer, nowNanos)
@@ -116,17 +115,17 @@ final class NodeJudge {
   /** Declares a peer DEAD without its observers, and tells all nodes. */
   void declareDead(RosterEntry peer, AccusationKind evidence, String reason, long nowNanos) {
     peer.evidence = evidence;
-    roster.move(peer, MemberState.DEAD, peer.fusedPhi, reason, nowNanos);
+    roster.move(peer, PeerState.DEAD, peer.fusedPhi, reason, nowNanos);
     gossipSender.tellAll(RumourHandler.gone(peer));
   }
 
   /** Fast path for each tick: beats are arriving and there are no votes. */
   private boolean isCalm(RosterEntry subject, PeerObservation watch, long nowNanos) {
-    if (!watch.votes.isEmpty() || subject.state == MemberState.SUSPECT) {
+    if (!watch.votes.isEmpty() || subject.state == PeerState.SUSPECT) {
       return false;
     }
     return !subject.observed
-        || (subject.state == MemberState.ALIVE
+        || (subject.state == PeerState.ALIVE
             && watch.silenceNanos(nowNanos) < options.suspectSilenceNanosMin());
   }
 
@@ -255,8 +254,8 @@ final class NodeJudge {
         // recovered.
         return;
       }
-      if (subject.state == MemberState.SUSPECT
-          || (subject.state == MemberState.UNREACHABLE && tally.voucher != null)) {
+      if (subject.state == PeerState.SUSPECT
+          || (subject.state == PeerState.UNREACHABLE && tally.voucher != null)) {
         String reason =
             NodeReasonText.acquitted(subject, tally.voucher, gossipSender.self().id(), nowNanos);
         roster.relent(subject, tally.phi, reason, nowNanos);
@@ -265,8 +264,8 @@ final class NodeJudge {
     }
     subject.fusedPhi = (float) tally.phi;
     if (isGoneForSure(subject, watch, tally, nowNanos)) {
-      convict(subject, MemberState.DEAD, tally, nowNanos);
-    } else if (subject.state == MemberState.UNREACHABLE) {
+      convict(subject, PeerState.DEAD, tally, nowNanos);
+    } else if (subject.state == PeerState.UNREACHABLE) {
       if (watch.lossState.sole) {
         if (isUnreachable(subject, tally, nowNanos)) {
           // The lossy subject is now silent too, so the stability time before DEAD starts here.
@@ -274,13 +273,13 @@ final class NodeJudge {
           subject.stateNanos = nowNanos;
         }
       } else if (isOverdue(subject, tally, nowNanos)) {
-        convict(subject, MemberState.DEAD, tally, nowNanos);
+        convict(subject, PeerState.DEAD, tally, nowNanos);
       }
     } else if (isUnreachable(subject, tally, nowNanos)) {
-      convict(subject, MemberState.UNREACHABLE, tally, nowNanos);
-    } else if (subject.state == MemberState.ALIVE) {
+      convict(subject, PeerState.UNREACHABLE, tally, nowNanos);
+    } else if (subject.state == PeerState.ALIVE) {
       String reason = NodeReasonText.accused(options, subject, tally, nowNanos);
-      roster.move(subject, MemberState.SUSPECT, tally.phi, reason, nowNanos);
+      roster.move(subject, PeerState.SUSPECT, tally.phi, reason, nowNanos);
     }
   }
 
@@ -291,7 +290,7 @@ final class NodeJudge {
       return false;
     }
     boolean ended = watch.closed && nowNanos - watch.closedNanos <= options.voteNanosMax();
-    boolean heldSilent = subject.state == MemberState.UNREACHABLE && !watch.lossState.sole;
+    boolean heldSilent = subject.state == PeerState.UNREACHABLE && !watch.lossState.sole;
     return ended || (heldSilent && majority.isProvenWithout(subject, nowNanos));
   }
 
@@ -313,13 +312,13 @@ final class NodeJudge {
         && subject.silenceNanos(nowNanos) >= options.deadSilenceNanosMin();
   }
 
-  private void convict(RosterEntry subject, MemberState to, Tally tally, long nowNanos) {
+  private void convict(RosterEntry subject, PeerState to, Tally tally, long nowNanos) {
     String reason = NodeReasonText.convicted(options, subject, tally, nowNanos);
     Rumour verdict =
         new Rumour.Verdict(
             subject.id(),
             subject.incarnation,
-            to == MemberState.DEAD ? GossipedNodeState.DEAD : GossipedNodeState.UNREACHABLE,
+            to == PeerState.DEAD ? GossipedNodeState.DEAD : GossipedNodeState.UNREACHABLE,
             tally.phi,
             tally.names.size(),
             tally.kind(),
@@ -420,7 +419,7 @@ final class NodeJudge {
     if (observer == roster.self()) {
       return !health.isImpaired() || (vote != null && vote.isRefused());
     }
-    return observer.state == MemberState.ALIVE
+    return observer.state == PeerState.ALIVE
         && observer.health == 0
         && !observer.isLost
         && observer.pings <= Pinger.OVERDUE_PINGS;

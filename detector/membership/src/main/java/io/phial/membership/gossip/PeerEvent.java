@@ -1,6 +1,5 @@
 package io.phial.membership.gossip;
 
-import io.phial.membership.MemberState;
 import io.phial.membership.wire.NodeInfo;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public record PeerEvent(
     NodeInfo node,
     long incarnation,
-    @Nullable MemberState from,
-    MemberState to,
+    @Nullable PeerState from,
+    PeerState to,
     double phi,
     String reason) {}

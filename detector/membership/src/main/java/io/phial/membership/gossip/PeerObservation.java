@@ -1,6 +1,5 @@
 package io.phial.membership.gossip;
 
-import io.phial.membership.MemberState;
 import io.phial.membership.wire.Rumour;
 import io.phial.phi.model.SingleSubjectPhi;
 import java.util.List;
@@ -82,7 +81,7 @@ final class PeerObservation {
             && votes.isEmpty()
             && epitaphsLeft == 0
             && lossState.isQuiet();
-    return quiet && (peer.state == MemberState.ALIVE || peer.isGone());
+    return quiet && (peer.state == PeerState.ALIVE || peer.isGone());
   }
 
   void observe(GossipOptions options, long nowNanos) {

@@ -1,6 +1,5 @@
 package io.phial.membership.gossip;
 
-import io.phial.membership.MemberState;
 import io.phial.membership.wire.NodeInfo;
 
 /**
@@ -20,7 +19,7 @@ import io.phial.membership.wire.NodeInfo;
 public record PeerStatus(
     NodeInfo node,
     long incarnation,
-    MemberState state,
+    PeerState state,
     double phi,
     long silenceNanos,
     long roundTripNanos,

@@ -1,6 +1,5 @@
 package io.phial.membership.gossip;
 
-import io.phial.membership.MemberState;
 import io.phial.membership.wire.Frame;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -251,8 +250,8 @@ final class Pinger {
   /** True if the answer decides a verdict. Otherwise the peer is known to be away. */
   private static boolean isUrgent(RosterEntry peer) {
     boolean isAway =
-        peer.listed == MemberState.UNREACHABLE
-            && (peer.isLost || peer.state == MemberState.UNREACHABLE);
+        peer.listed == PeerState.UNREACHABLE
+            && (peer.isLost || peer.state == PeerState.UNREACHABLE);
     return !isAway || peer.isOnTrial || peer.hasClosed;
   }
 

@@ -1,7 +1,6 @@
 package io.phial.membership.gossip;
 
 import io.phial.Endpoint;
-import io.phial.membership.MemberState;
 import io.phial.membership.wire.GossipedNodeState;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.RosterSyncEntry;
@@ -136,23 +135,23 @@ final class Roster {
    * becomes live only by answering one, and a verdict of silence counts only if it misses one.
    */
   void publish(RosterEntry peer, long nowNanos) {
-    boolean isAccused = peer.state == MemberState.UNREACHABLE;
+    boolean isAccused = peer.state == PeerState.UNREACHABLE;
     boolean isLate = peer.isLate(options, nowNanos);
     if (peer.isGone() || (isAccused && (isLate || peer.isLossyOnly()))) {
       list(peer, peer.state, peer.reason, nowNanos);
     } else if (peer.isRefused && (isLate || peer.relay == null)) {
-      list(peer, MemberState.UNREACHABLE, NodeReasonText.refusing(), nowNanos);
+      list(peer, PeerState.UNREACHABLE, NodeReasonText.refusing(), nowNanos);
     } else if (peer.isLost) {
-      list(peer, MemberState.UNREACHABLE, NodeReasonText.unanswered(), nowNanos);
+      list(peer, PeerState.UNREACHABLE, NodeReasonText.unanswered(), nowNanos);
     } else if (peer.isConfirmed && !isAccused && !peer.isRefused) {
       boolean isBack =
-          peer.listed == MemberState.UNREACHABLE && peer.stateNanos - peer.listedNanos < 0;
+          peer.listed == PeerState.UNREACHABLE && peer.stateNanos - peer.listedNanos < 0;
       list(peer, peer.state, isBack ? NodeReasonText.answersAgain() : peer.reason, nowNanos);
     }
   }
 
-  private void list(RosterEntry peer, MemberState to, @Nullable String reason, long nowNanos) {
-    MemberState from = peer.listed;
+  private void list(RosterEntry peer, PeerState to, @Nullable String reason, long nowNanos) {
+    PeerState from = peer.listed;
     if (from == to) {
       return;
     }
@@ -163,9 +162,9 @@ final class Roster {
     peer.listedReason = reason;
     outbox.event(
         new PeerEvent(peer.node, peer.incarnation, from, to, peer.fusedPhi, peer.reason()));
-    boolean hasFailed = wasLive && !peer.isListedLive() && to != MemberState.LEFT;
+    boolean hasFailed = wasLive && !peer.isListedLive() && to != PeerState.LEFT;
     boolean isBack =
-        peer.isListedLive() && (from == MemberState.UNREACHABLE || from == MemberState.DEAD);
+        peer.isListedLive() && (from == PeerState.UNREACHABLE || from == PeerState.DEAD);
     if (isBack || (hasFailed && peer.pings <= Pinger.OVERDUE_PINGS)) {
       onVerdict.accept(nowNanos);
     }
@@ -174,18 +173,18 @@ final class Roster {
   /** Marks a peer that is no longer silent as ALIVE, unless it is lossy or keeps pausing. */
   void relent(RosterEntry peer, double phi, String reason, long nowNanos) {
     PeerObservation watch = peer.watch;
-    if (peer.state == MemberState.UNREACHABLE && watch != null && watch.lossState.isHeld()) {
+    if (peer.state == PeerState.UNREACHABLE && watch != null && watch.lossState.isHeld()) {
       watch.lossState.sole = true;
     } else {
-      move(peer, MemberState.ALIVE, phi, reason, nowNanos);
+      move(peer, PeerState.ALIVE, phi, reason, nowNanos);
     }
   }
 
   /** Makes a peer UNREACHABLE although it is not silent. */
   void hold(RosterEntry peer, String reason, long nowNanos) {
-    if (peer.state == MemberState.ALIVE || peer.state == MemberState.SUSPECT) {
+    if (peer.state == PeerState.ALIVE || peer.state == PeerState.SUSPECT) {
       watch(peer).lossState.sole = true;
-      move(peer, MemberState.UNREACHABLE, 0, reason, nowNanos);
+      move(peer, PeerState.UNREACHABLE, 0, reason, nowNanos);
     }
   }
 
@@ -194,12 +193,12 @@ final class Roster {
     PeerLossState lossState = watch(peer).lossState;
     if (lossState.sole && !lossState.isHeld()) {
       lossState.sole = false;
-      move(peer, MemberState.ALIVE, 0, reason, nowNanos);
+      move(peer, PeerState.ALIVE, 0, reason, nowNanos);
     }
   }
 
   /** Marks a newly discovered node as already gone, without publishing an event. */
-  void bury(RosterEntry peer, MemberState as, String reason) {
+  void bury(RosterEntry peer, PeerState as, String reason) {
     peer.state = as;
     peer.listed = as;
     peer.listedReason = reason;
@@ -210,9 +209,9 @@ final class Roster {
   }
 
   /** All transitions go through here. */
-  void move(RosterEntry peer, MemberState to, double phi, String reason, long nowNanos) {
-    MemberState from = peer.state;
-    if (from == to || (peer.isGone() && to != MemberState.ALIVE)) {
+  void move(RosterEntry peer, PeerState to, double phi, String reason, long nowNanos) {
+    PeerState from = peer.state;
+    if (from == to || (peer.isGone() && to != PeerState.ALIVE)) {
       throw new IllegalStateException("node=" + peer.id() + " from=" + from + " to=" + to);
     }
     boolean wasGone = peer.isGone();
@@ -231,7 +230,7 @@ final class Roster {
       forgetOldestBut(peer);
     }
     peer.isConfirmed &= peer.isListedLive();
-    if (to == MemberState.UNREACHABLE || !peer.isConfirmed) {
+    if (to == PeerState.UNREACHABLE || !peer.isConfirmed) {
       doubt(peer, nowNanos);
     }
     publish(peer, nowNanos);
@@ -326,9 +325,7 @@ final class Roster {
       RosterEntry peer = all.get(i);
       if (!peer.isGone()) {
         sum +=
-            mix(
-                peer,
-                peer.listed == MemberState.UNREACHABLE ? ~peer.incarnation : peer.incarnation);
+            mix(peer, peer.listed == PeerState.UNREACHABLE ? ~peer.incarnation : peer.incarnation);
       }
     }
     return sum;
@@ -342,7 +339,7 @@ final class Roster {
   void forget(long nowNanos) {
     for (RosterEntry peer : List.copyOf(peers())) {
       long keep =
-          peer.state == MemberState.DEAD
+          peer.state == PeerState.DEAD
               ? GossipOptions.deadNanosMax()
               : GossipOptions.leftNanosMax();
       if (peer.isGone() && nowNanos - peer.stateNanos > keep) {

@@ -1,7 +1,6 @@
 package io.phial.membership.gossip;
 
 import io.phial.common.Xxh64;
-import io.phial.membership.MemberState;
 import io.phial.membership.wire.AccusationKind;
 import io.phial.membership.wire.NodeInfo;
 import java.util.List;
@@ -25,7 +24,7 @@ final class RosterEntry {
   final long hash;
 
   // The state that gossip has decided. A null reason means the node has just joined.
-  MemberState state = MemberState.ALIVE;
+  PeerState state = PeerState.ALIVE;
   long stateNanos;
   @Nullable String reason;
   AccusationKind evidence = AccusationKind.SILENCE;
@@ -43,7 +42,7 @@ final class RosterEntry {
   long heardNanos;
 
   // The state that this node publishes; see Roster.publish. Null until the peer is listed.
-  @Nullable MemberState listed;
+  @Nullable PeerState listed;
   long listedNanos;
   @Nullable String listedReason;
 
@@ -102,16 +101,16 @@ final class RosterEntry {
   }
 
   boolean isGone() {
-    return state == MemberState.DEAD || state == MemberState.LEFT;
+    return state == PeerState.DEAD || state == PeerState.LEFT;
   }
 
   boolean isListedLive() {
-    return listed == MemberState.ALIVE || listed == MemberState.SUSPECT;
+    return listed == PeerState.ALIVE || listed == PeerState.SUSPECT;
   }
 
   /** UNREACHABLE by a verdict of silence. */
   boolean isHeldSilent() {
-    return state == MemberState.UNREACHABLE && !isLossyOnly();
+    return state == PeerState.UNREACHABLE && !isLossyOnly();
   }
 
   boolean hasAnsweredSince(long nanos) {

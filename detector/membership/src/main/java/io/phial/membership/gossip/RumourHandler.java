@@ -1,7 +1,6 @@
 package io.phial.membership.gossip;
 
 import io.phial.Endpoint;
-import io.phial.membership.MemberState;
 import io.phial.membership.wire.AccusationKind;
 import io.phial.membership.wire.Announcement;
 import io.phial.membership.wire.Frame;
@@ -90,8 +89,7 @@ final class RumourHandler {
     }
     RosterEntry peer = roster.add(state.node(), state.birth(), state.incarnation(), nowNanos);
     if (peer != null) {
-      MemberState as =
-          state.standing() == GossipedNodeState.DEAD ? MemberState.DEAD : MemberState.LEFT;
+      PeerState as = state.standing() == GossipedNodeState.DEAD ? PeerState.DEAD : PeerState.LEFT;
       roster.bury(peer, as, NodeReasonText.held(by.id(), state.evidence()));
       peer.evidence = state.evidence();
       peer.hearsay = true;
@@ -157,8 +155,8 @@ final class RumourHandler {
           new PeerEvent(
               gossipSender.self(),
               gossipSender.incarnation(),
-              MemberState.DEAD,
-              MemberState.ALIVE,
+              PeerState.DEAD,
+              PeerState.ALIVE,
               0,
               "was declared dead by other nodes, "
                   + NodeReasonText.returned(gossipSender.incarnation())));
@@ -215,7 +213,7 @@ final class RumourHandler {
                 peer.reason()));
       }
       // The rumour would displace a verdict that is still on its way.
-      if (peer.state != MemberState.UNREACHABLE) {
+      if (peer.state != PeerState.UNREACHABLE) {
         gossipSender.hurryOn(new Rumour.Alive(peer.node, peer.birth, peer.incarnation));
       }
     }
@@ -245,7 +243,7 @@ final class RumourHandler {
     }
     if (reborn && !peer.isGone()) {
       roster.move(
-          peer, MemberState.DEAD, peer.fusedPhi, NodeReasonText.replaced(incarnation), nowNanos);
+          peer, PeerState.DEAD, peer.fusedPhi, NodeReasonText.replaced(incarnation), nowNanos);
     }
     // Within one life, only the revision says which announcement is newer.
     NodeInfo next = reborn ? node : node.with(peer.node.announcement());
@@ -271,7 +269,7 @@ final class RumourHandler {
       }
     }
     boolean wasHeldSilent = peer.isGone() || peer.isHeldSilent();
-    if (peer.state != MemberState.ALIVE) {
+    if (peer.state != PeerState.ALIVE) {
       roster.relent(peer, 0, NodeReasonText.returned(incarnation), nowNanos);
     }
     roster.claim(peer);
@@ -308,7 +306,7 @@ final class RumourHandler {
     }
     if (before.birth <= owner.birth) {
       String reason = NodeReasonText.evicted(owner.id());
-      roster.move(before, MemberState.DEAD, before.fusedPhi, reason, nowNanos);
+      roster.move(before, PeerState.DEAD, before.fusedPhi, reason, nowNanos);
     } else {
       roster.settle(before);
     }
@@ -345,28 +343,28 @@ final class RumourHandler {
 
   private void onVerdict(
       Frame.Speaker by, Endpoint from, Rumour.Verdict verdict, RosterEntry subject, long nowNanos) {
-    MemberState to =
+    PeerState to =
         switch (verdict.standing()) {
-          case LEFT -> MemberState.LEFT;
-          case DEAD -> MemberState.DEAD;
-          default -> MemberState.UNREACHABLE;
+          case LEFT -> PeerState.LEFT;
+          case DEAD -> PeerState.DEAD;
+          default -> PeerState.UNREACHABLE;
         };
     if (subject.isGone() || subject.state == to) {
       return;
     }
-    if (to != MemberState.LEFT && isHeard(subject, nowNanos)) {
+    if (to != PeerState.LEFT && isHeard(subject, nowNanos)) {
       contradict(from, verdict, subject);
       return;
     }
-    if (to == MemberState.DEAD
+    if (to == PeerState.DEAD
         && verdict.kind() == AccusationKind.SILENCE
         && subject.isListedLive()) {
       // It may come from the other side of a partition. The next copy counts if a ping has failed.
       gossipSender.tell(subject.node.gossip(), verdict);
-      if (subject.state != MemberState.UNREACHABLE) {
+      if (subject.state != PeerState.UNREACHABLE) {
         roster.move(
             subject,
-            MemberState.UNREACHABLE,
+            PeerState.UNREACHABLE,
             verdict.phi(),
             NodeReasonText.told(verdict, by.id()),
             nowNanos);
@@ -376,7 +374,7 @@ final class RumourHandler {
     subject.incarnation = verdict.incarnation();
     subject.evidence = verdict.kind();
     String reason =
-        to == MemberState.LEFT ? NodeReasonText.goodbye() : NodeReasonText.told(verdict, by.id());
+        to == PeerState.LEFT ? NodeReasonText.goodbye() : NodeReasonText.told(verdict, by.id());
     roster.move(subject, to, verdict.phi(), reason, nowNanos);
     gossipSender.hurryOn(verdict);
   }

@@ -1,7 +1,6 @@
 package io.phial.membership.gossip;
 
 import io.phial.common.TokenBucket;
-import io.phial.membership.MemberState;
 import io.phial.membership.wire.FrameCodec;
 import io.phial.membership.wire.Rumour;
 import java.util.ArrayList;
@@ -104,7 +103,7 @@ final class UrgentRumourBroadcaster {
 
   private List<RosterEntry> some() {
     List<RosterEntry> live = new ArrayList<>(roster.peers());
-    live.removeIf(peer -> peer.isGone() || peer.listed == MemberState.UNREACHABLE);
+    live.removeIf(peer -> peer.isGone() || peer.listed == PeerState.UNREACHABLE);
     List<RosterEntry> chosen = successors(live);
     live.removeAll(chosen);
     chosen.addAll(Samples.of(live, RANDOM, random));

@@ -4,11 +4,11 @@ import io.netty.channel.Channel;
 import io.phial.Endpoint;
 import io.phial.common.MalformedFrameException.Kind;
 import io.phial.common.Nanos;
-import io.phial.membership.MemberState;
 import io.phial.membership.gossip.GossipActions;
 import io.phial.membership.gossip.GossipOptions;
 import io.phial.membership.gossip.GossipProtocol;
 import io.phial.membership.gossip.PeerEvent;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.gossip.PreJoinDiscovery;
 import io.phial.membership.wire.Announcement;
@@ -82,8 +82,8 @@ public final class GossipLoop extends VerticleBase {
     }
 
     /** The ids of the nodes in one of these states. */
-    public Set<String> ids(MemberState... states) {
-      List<MemberState> wanted = List.of(states);
+    public Set<String> ids(PeerState... states) {
+      List<PeerState> wanted = List.of(states);
       return members.stream()
           .filter(member -> wanted.contains(member.state()))
           .map(member -> member.node().id())
@@ -425,7 +425,7 @@ public final class GossipLoop extends VerticleBase {
             membership.incarnation(),
             membership.hasMajority(),
             start.isShutOut(members.size() == 1, now));
-    withoutTcp = require().failingAmong(snapshot.ids(MemberState.ALIVE));
+    withoutTcp = require().failingAmong(snapshot.ids(PeerState.ALIVE));
     for (PeerEvent event = events.poll(); event != null; event = events.poll()) {
       listener.onMemberEvent(event);
     }

@@ -1,7 +1,7 @@
 package io.phial.membership.net;
 
 import io.phial.Endpoint;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.net.MisconfigurationReport.Cause;
 import io.vertx.core.Vertx;
 import java.util.Collection;
@@ -37,7 +37,7 @@ public final class LonelinessCheck {
   }
 
   void look(GossipLoop.Snapshot now, Collection<Endpoint> otherSeeds, long nowNanos) {
-    boolean hasPeer = now.ids(MemberState.ALIVE).stream().anyMatch(id -> !id.equals(selfId));
+    boolean hasPeer = now.ids(PeerState.ALIVE).stream().anyMatch(id -> !id.equals(selfId));
     if (hasPeer || otherSeeds.isEmpty() || now.shutOut()) {
       metNanos = nowNanos;
     }

@@ -2,7 +2,6 @@ package io.phial.membership.net;
 
 import io.phial.Endpoint;
 import io.phial.common.MalformedFrameException.Kind;
-import io.phial.membership.JoinException;
 import io.phial.membership.gossip.PreJoinDiscovery;
 import io.phial.membership.wire.Frame;
 import io.phial.membership.wire.NodeInfo;
@@ -99,7 +98,7 @@ final class PreJoinPhase {
     long waited = nowNanos - begunNanos;
     if (holder != null) {
       if (waited > TAKEN_NANOS_MAX) {
-        end.tryFail(new JoinException(problems.idTaken(holder, self.gossip())));
+        end.tryFail(new DuplicateIdException(problems.idTaken(holder, self.gossip())));
       }
     } else if (!found.isEmpty() || isAlone() || waited > ALONE_NANOS) {
       accepted |= !refused && !end.future().isComplete();

@@ -4,7 +4,6 @@ import static io.phial.common.Nanos.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Endpoint;
-import io.phial.membership.MemberState;
 import io.phial.membership.wire.Frame;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.testkit.TableSizes;
@@ -73,9 +72,9 @@ final class HundredDaysOfGossipTest {
 
     @Override
     public void event(PeerEvent event) {
-      if (event.to() != MemberState.ALIVE && running.containsKey(event.node().gossip())) {
+      if (event.to() != PeerState.ALIVE && running.containsKey(event.node().gossip())) {
         accused.add(event.node().id() + ": " + event.reason());
-      } else if (event.to() == MemberState.DEAD) {
+      } else if (event.to() == PeerState.DEAD) {
         deadAtNanos.put(event.node().id(), nowNanos);
       }
     }

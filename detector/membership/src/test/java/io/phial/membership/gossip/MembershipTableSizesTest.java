@@ -3,7 +3,6 @@ package io.phial.membership.gossip;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Endpoint;
-import io.phial.membership.MemberState;
 import io.phial.membership.wire.AccusationKind;
 import io.phial.membership.wire.Frame;
 import io.phial.membership.wire.GossipedNodeState;
@@ -72,7 +71,7 @@ final class MembershipTableSizesTest {
               "n" + n, 5, GossipedNodeState.DEAD, 9, 3, AccusationKind.SILENCE, 5_000);
       take(new Frame.Gossip(TELLER, 0, List.of(verdict)));
     }
-    assertThat(events).filteredOn(event -> event.to() == MemberState.DEAD).hasSize(399);
+    assertThat(events).filteredOn(event -> event.to() == PeerState.DEAD).hasSize(399);
     assertThat(membership.members(now))
         .extracting(member -> member.node().id())
         .contains("n0", "n399")

@@ -3,7 +3,7 @@ package io.phial.membership.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Endpoint;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import java.util.Arrays;
 import java.util.List;
@@ -23,7 +23,7 @@ class LonelinessCheckTest {
             .map(
                 id ->
                     new PeerStatus(
-                        Fixtures.node(id), 1, MemberState.ALIVE, 0, 0, 0, false, true, false, ""))
+                        Fixtures.node(id), 1, PeerState.ALIVE, 0, 0, 0, false, true, false, ""))
             .toList();
     for (int i = 0; i < seconds; i += 5) {
       now += 5 * SECOND;

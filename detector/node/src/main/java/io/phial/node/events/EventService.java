@@ -12,7 +12,7 @@ import io.phial.core.saved.Evidence;
 import io.phial.core.saved.PastVerdict;
 import io.phial.core.shard.ClientSnapshot;
 import io.phial.core.shard.Shard;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.node.events.EventJournal.Stamped;
@@ -195,7 +195,7 @@ public final class EventService {
   public void onNodeVerdict(VerdictEvent event) {
     boolean isFirst =
         gossip.get().members().stream()
-            .filter(it -> it.state() == MemberState.ALIVE || it.state() == MemberState.SUSPECT)
+            .filter(it -> it.state() == PeerState.ALIVE || it.state() == PeerState.SUSPECT)
             .map(PeerStatus::node)
             .filter(node -> !node.id().equals(event.id()))
             .findFirst()

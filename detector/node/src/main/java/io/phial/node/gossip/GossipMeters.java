@@ -3,7 +3,7 @@ package io.phial.node.gossip;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.common.MalformedFrameException.Kind;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.net.GossipCounts;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.net.MisconfigurationReport;
@@ -42,7 +42,7 @@ final class GossipMeters extends Counters {
     for (Share share : Share.values()) {
       total("gossip.frames.withheld", () -> counts.countWithheld(share), "share", tag(share));
     }
-    for (MemberState state : MemberState.values()) {
+    for (PeerState state : PeerState.values()) {
       gauge("gossip.members", () -> loop.snapshot().ids(state).size(), "state", tag(state));
     }
     gauge("gossip.connections", counts.connections::get);

@@ -1,7 +1,7 @@
 package io.phial.node.gossip;
 
 import io.phial.Endpoint;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.Announcement;
 import io.phial.membership.wire.NodeInfo;
@@ -86,7 +86,7 @@ public final class PeerPortCheck {
   void look(GossipLoop.Snapshot now, long nowNanos) {
     Set<Port> announced =
         now.members().stream()
-            .filter(peer -> peer.state() == MemberState.ALIVE && !peer.node().id().equals(selfId))
+            .filter(peer -> peer.state() == PeerState.ALIVE && !peer.node().id().equals(selfId))
             .flatMap(peer -> portsOf(peer.node()))
             .collect(Collectors.toSet());
     ports.keySet().retainAll(announced);

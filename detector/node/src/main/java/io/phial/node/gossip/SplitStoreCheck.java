@@ -1,6 +1,6 @@
 package io.phial.node.gossip;
 
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.net.MisconfigurationReport;
@@ -43,7 +43,7 @@ final class SplitStoreCheck {
   void look(GossipLoop.Snapshot now, long nowNanos) {
     List<NodeInfo> others =
         now.members().stream()
-            .filter(member -> member.state() == MemberState.ALIVE)
+            .filter(member -> member.state() == PeerState.ALIVE)
             .map(PeerStatus::node)
             .filter(node -> !node.id().equals(selfId))
             .toList();

@@ -3,7 +3,7 @@ package io.phial.node.memory;
 import static io.phial.common.Nanos.DAY;
 
 import io.phial.core.memory.Row;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.net.GossipLoop;
 import java.util.Collection;
 import java.util.HashMap;
@@ -102,7 +102,7 @@ public final class RememberedNodes {
   public List<String> peers(GossipLoop.Snapshot gossip, Set<String> inStore) {
     Set<String> ids = new TreeSet<>(inStore);
     gossip.members().forEach(member -> ids.remove(member.node().id()));
-    ids.addAll(gossip.ids(MemberState.ALIVE, MemberState.SUSPECT));
+    ids.addAll(gossip.ids(PeerState.ALIVE, PeerState.SUSPECT));
     ids.remove(selfId);
     return List.copyOf(ids);
   }

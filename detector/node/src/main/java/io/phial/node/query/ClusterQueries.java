@@ -4,7 +4,7 @@ import io.phial.Verdict;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.shard.Shard;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.NodeInfo;
@@ -191,8 +191,7 @@ public final class ClusterQueries implements NodeQueries {
     for (SavedNodeState.Row row : memory.get().nodes()) {
       if (!present.contains(row.node().id())) {
         boolean over =
-            row.state().equals(MemberState.DEAD.name())
-                || row.state().equals(MemberState.LEFT.name());
+            row.state().equals(PeerState.DEAD.name()) || row.state().equals(PeerState.LEFT.name());
         String state = over ? row.state() : VerdictEvent.UNKNOWN;
         rows.add(NodeRow.remembered(row.node(), state, row.incarnation()));
       }
@@ -401,7 +400,7 @@ public final class ClusterQueries implements NodeQueries {
   /** Returns the peers that are likely to respond. Silent ones would delay every query. */
   public List<String> peers() {
     return members.sharing().members().stream()
-        .filter(m -> m.state() == MemberState.ALIVE || m.state() == MemberState.SUSPECT)
+        .filter(m -> m.state() == PeerState.ALIVE || m.state() == PeerState.SUSPECT)
         .map(m -> m.node().id())
         .filter(id -> !id.equals(slotOwners.selfId()))
         .toList();

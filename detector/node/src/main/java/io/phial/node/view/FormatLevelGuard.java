@@ -1,7 +1,7 @@
 package io.phial.node.view;
 
 import io.phial.core.placement.View;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.FormatLevels;
@@ -122,7 +122,7 @@ public final class FormatLevelGuard {
     // A node that has just joined is not in the view yet.
     Stream<NodeInfo> running =
         now.members().stream()
-            .filter(member -> member.state() == MemberState.ALIVE)
+            .filter(member -> member.state() == PeerState.ALIVE)
             .map(PeerStatus::node);
     List<String> unable =
         Stream.concat(stored.nodes().stream(), running)

@@ -1,7 +1,7 @@
 package io.phial.node.view;
 
 import io.phial.core.placement.View;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.FormatLevels;
 import io.phial.membership.wire.NodeInfo;
@@ -163,7 +163,7 @@ public final class SlotOwners {
   private boolean reachesAll(GossipLoop.Snapshot now, View current) {
     Reach last = reach;
     if (last == null || !last.snapshot.equals(now) || !last.nodes.equals(current.nodes())) {
-      Set<String> reached = now.ids(MemberState.ALIVE, MemberState.SUSPECT);
+      Set<String> reached = now.ids(PeerState.ALIVE, PeerState.SUSPECT);
       last =
           new Reach(
               now,

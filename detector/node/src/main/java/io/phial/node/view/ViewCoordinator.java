@@ -3,7 +3,7 @@ package io.phial.node.view;
 import io.phial.core.placement.Placement;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.NodeInfo;
@@ -157,7 +157,7 @@ public final class ViewCoordinator extends VerticleBase {
   /** Runs periodic work. Call only on the coordinator's event loop. */
   public void step() {
     long now = clock.getAsLong();
-    gossip.get().ids(MemberState.DEAD).forEach(node -> deadNanos.put(node, now));
+    gossip.get().ids(PeerState.DEAD).forEach(node -> deadNanos.put(node, now));
     deadNanos.values().removeIf(at -> now - at >= REJOIN_NANOS);
     if (isReadDue()) {
       read();
@@ -183,7 +183,7 @@ public final class ViewCoordinator extends VerticleBase {
     View current = slotOwners.view();
     View base = stored;
     Set<String> reached =
-        now.rosterMajority() ? living(now) : now.ids(MemberState.ALIVE, MemberState.SUSPECT);
+        now.rosterMajority() ? living(now) : now.ids(PeerState.ALIVE, PeerState.SUSPECT);
     long at = clock.getAsLong();
     boolean lone =
         (!now.rosterMajority() || hasEndedNode(current, now))
@@ -220,12 +220,12 @@ public final class ViewCoordinator extends VerticleBase {
   }
 
   private static Set<String> living(GossipLoop.Snapshot now) {
-    return now.ids(MemberState.ALIVE, MemberState.SUSPECT, MemberState.UNREACHABLE);
+    return now.ids(PeerState.ALIVE, PeerState.SUSPECT, PeerState.UNREACHABLE);
   }
 
   private static boolean hasEndedNode(@Nullable View view, GossipLoop.Snapshot now) {
     return view != null
-        && now.ids(MemberState.DEAD, MemberState.LEFT).stream().anyMatch(view::contains);
+        && now.ids(PeerState.DEAD, PeerState.LEFT).stream().anyMatch(view::contains);
   }
 
   /** Whether the local view stands in for the one that the majority is about to write. */
@@ -300,7 +300,7 @@ public final class ViewCoordinator extends VerticleBase {
       return heirs;
     }
     for (PeerStatus member : now.members()) {
-      if (member.state() == MemberState.ALIVE) {
+      if (member.state() == PeerState.ALIVE) {
         heirs.add(member.node().id());
       }
     }
@@ -437,7 +437,7 @@ public final class ViewCoordinator extends VerticleBase {
     others.remove(slotOwners.selfId());
     return !others.isEmpty()
         && members.stream()
-            .filter(member -> member.state() != MemberState.DEAD)
+            .filter(member -> member.state() != PeerState.DEAD)
             .noneMatch(member -> others.contains(member.node().id()));
   }
 
@@ -467,10 +467,10 @@ public final class ViewCoordinator extends VerticleBase {
     int rank = 0;
     for (PeerStatus member : members) {
       if (member.node().id().equals(slotOwners.selfId())) {
-        return member.state() == MemberState.ALIVE ? rank : -1;
+        return member.state() == PeerState.ALIVE ? rank : -1;
       }
       // A node that is not yet back in the store cannot write, so nobody waits for it.
-      rank += member.state() == MemberState.ALIVE && !isRejoining(member.node().id()) ? 1 : 0;
+      rank += member.state() == PeerState.ALIVE && !isRejoining(member.node().id()) ? 1 : 0;
     }
     return -1;
   }
@@ -478,7 +478,7 @@ public final class ViewCoordinator extends VerticleBase {
   /** The lowest id among ALIVE nodes, or null if there is none. */
   public static @Nullable String coordinator(List<PeerStatus> members) {
     for (PeerStatus member : members) {
-      if (member.state() == MemberState.ALIVE) {
+      if (member.state() == PeerState.ALIVE) {
         return member.node().id();
       }
     }

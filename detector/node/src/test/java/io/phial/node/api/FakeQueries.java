@@ -7,7 +7,7 @@ import io.phial.core.health.Health;
 import io.phial.core.shard.BeatStatistics;
 import io.phial.core.shard.ClientSnapshot;
 import io.phial.core.spec.ClientSpec;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.node.auth.Rights;
@@ -76,7 +76,7 @@ final class FakeQueries implements NodeQueries {
             1,
             true,
             List.of(),
-            List.of(row("n1", MemberState.ALIVE), row("n2", MemberState.SUSPECT))));
+            List.of(row("n1", PeerState.ALIVE), row("n2", PeerState.SUSPECT))));
   }
 
   @Override
@@ -89,7 +89,7 @@ final class FakeQueries implements NodeQueries {
     return url;
   }
 
-  private static NodeRow row(String id, MemberState state) {
+  private static NodeRow row(String id, PeerState state) {
     NodeInfo node =
         new NodeInfo(
             id,
@@ -108,7 +108,7 @@ final class FakeQueries implements NodeQueries {
             120_500_000L,
             345_678L,
             true,
-            state == MemberState.ALIVE,
+            state == PeerState.ALIVE,
             false,
             "heard"),
         2048);

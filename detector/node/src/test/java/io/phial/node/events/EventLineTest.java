@@ -8,8 +8,8 @@ import io.phial.Endpoint;
 import io.phial.Verdict;
 import io.phial.core.saved.Evidence;
 import io.phial.core.shard.VerdictChange;
-import io.phial.membership.MemberState;
 import io.phial.membership.gossip.PeerEvent;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.wire.NodeInfo;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -72,8 +72,7 @@ class EventLineTest {
 
     Endpoint endpoint = new Endpoint("10.0.0.1", 1);
     NodeInfo node = new NodeInfo("n2", "", endpoint, endpoint, endpoint, endpoint, 100);
-    assertThat(
-            VerdictEvent.of(new PeerEvent(node, 4, null, MemberState.ALIVE, 0, "first heard"), 11))
+    assertThat(VerdictEvent.of(new PeerEvent(node, 4, null, PeerState.ALIVE, 0, "first heard"), 11))
         .isEqualTo(
             new VerdictEvent(
                 11, VerdictEvent.Kind.NODE, "n2", "UNKNOWN", "ALIVE", "first heard", 0, 4));

@@ -6,7 +6,7 @@ import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
 import io.phial.core.memory.Span;
 import io.phial.core.placement.View;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.node.events.EventJournal.Start;
@@ -59,7 +59,7 @@ class EventServiceTest {
 
     private PeerStatus member(String id) {
       boolean isHeard = id.equals(process.id) || process.ids().contains(id);
-      MemberState state = isHeard ? MemberState.ALIVE : MemberState.UNREACHABLE;
+      PeerState state = isHeard ? PeerState.ALIVE : PeerState.UNREACHABLE;
       return new PeerStatus(ShardsFixture.node(id), 1, state, 0, 0, 0, true, isHeard, false, "");
     }
 

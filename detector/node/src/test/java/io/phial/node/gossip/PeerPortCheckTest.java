@@ -4,7 +4,7 @@ import static io.phial.common.Nanos.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Endpoint;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.Announcement;
@@ -31,7 +31,7 @@ class PeerPortCheckTest {
                   : Future.succeededFuture());
   private long now = Long.MAX_VALUE - SECOND;
 
-  private List<String> after(int seconds, MemberState state) throws Exception {
+  private List<String> after(int seconds, PeerState state) throws Exception {
     Map<String, String> flags = Map.of("cluster.view", "hazelcast", "node.data-dir", "none");
     Announcement ports =
         PeerPortCheck.announcement(ConfigLoader.load(null, Map.of(), flags).config());
@@ -49,19 +49,19 @@ class PeerPortCheckTest {
   @CsvSource({"gossip.port,7946", "hazelcast.port,5701", "hazelcast.bus-port,5702"})
   void shouldNameAPortThatStaysClosedAndItsNode(String setting, int port) throws Exception {
     closed.add(port);
-    assertThat(after(25, MemberState.ALIVE)).isEmpty();
-    assertThat(after(10, MemberState.ALIVE))
+    assertThat(after(25, PeerState.ALIVE)).isEmpty();
+    assertThat(after(10, PeerState.ALIVE))
         .singleElement()
         .asString()
         .startsWith("cannot reach " + setting + " of node n2 at 10.0.0.2:" + port + " (timed out)");
 
     closed.clear();
-    assertThat(after(5, MemberState.ALIVE)).isEmpty();
+    assertThat(after(5, PeerState.ALIVE)).isEmpty();
   }
 
   @Test
   void shouldBlameNoPortOfANodeThatIsDown() throws Exception {
     closed.add(5701);
-    assertThat(after(120, MemberState.UNREACHABLE)).isEmpty();
+    assertThat(after(120, PeerState.UNREACHABLE)).isEmpty();
   }
 }

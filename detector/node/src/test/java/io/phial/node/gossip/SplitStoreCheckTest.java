@@ -2,7 +2,7 @@ package io.phial.node.gossip;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.net.MisconfigurationReport;
@@ -29,7 +29,7 @@ class SplitStoreCheckTest {
                     new PeerStatus(
                         ShardsFixture.node(id),
                         1,
-                        MemberState.ALIVE,
+                        PeerState.ALIVE,
                         0,
                         0,
                         0,

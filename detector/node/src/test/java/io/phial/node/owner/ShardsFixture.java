@@ -23,7 +23,7 @@ import io.phial.core.saved.ServiceState;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
 import io.phial.core.spec.ClientSpec;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.NodeInfo;
@@ -113,8 +113,7 @@ public final class ShardsFixture {
         Stream.of("n1", "n2", "n3", "n4")
             .map(
                 other ->
-                    new PeerStatus(
-                        node(other), 1, MemberState.LEFT, 0, 0, 0, true, false, false, ""))
+                    new PeerStatus(node(other), 1, PeerState.LEFT, 0, 0, 0, true, false, false, ""))
             .toList(),
         nowNanos);
     takeover = new Takeover(id, shards.all().size(), 0, router, wiring);

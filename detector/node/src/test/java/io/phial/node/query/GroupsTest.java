@@ -8,7 +8,7 @@ import io.phial.core.placement.View;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.shard.Shard;
 import io.phial.core.spec.ClientSpec;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.node.NodeFixture;
@@ -46,16 +46,7 @@ class GroupsTest {
             .map(
                 id ->
                     new PeerStatus(
-                        ShardsFixture.node(id),
-                        1,
-                        MemberState.ALIVE,
-                        0,
-                        0,
-                        0,
-                        true,
-                        true,
-                        false,
-                        ""))
+                        ShardsFixture.node(id), 1, PeerState.ALIVE, 0, 0, 0, true, true, false, ""))
             .toList();
     return new ClusterQueries(
         vertx,

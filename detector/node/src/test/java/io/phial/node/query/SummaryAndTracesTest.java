@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
 import io.phial.core.placement.View;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.node.NodeFixture;
@@ -54,7 +54,7 @@ class SummaryAndTracesTest {
                     new PeerStatus(
                         ShardsFixture.node(id),
                         1,
-                        MemberState.ALIVE,
+                        PeerState.ALIVE,
                         0,
                         0,
                         0,

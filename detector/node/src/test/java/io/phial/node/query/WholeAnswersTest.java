@@ -5,7 +5,7 @@ import static io.phial.node.owner.ShardsFixture.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.placement.View;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.node.NodeFixture;
@@ -72,9 +72,7 @@ class WholeAnswersTest {
   private void join() {
     members =
         Stream.of("n1", "n2")
-            .map(
-                id ->
-                    new PeerStatus(node(id), 1, MemberState.ALIVE, 0, 0, 0, true, true, false, ""))
+            .map(id -> new PeerStatus(node(id), 1, PeerState.ALIVE, 0, 0, 0, true, true, false, ""))
             .toList();
   }
 

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.Endpoint;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
-import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.FormatLevels;
@@ -41,9 +41,8 @@ class ViewCoordinatorTest {
         () -> nowNanos);
   }
 
-  private static PeerStatus member(String id, MemberState state) {
-    return new PeerStatus(
-        node(id), 1, state, 0, 0, 0, false, state == MemberState.ALIVE, false, "");
+  private static PeerStatus member(String id, PeerState state) {
+    return new PeerStatus(node(id), 1, state, 0, 0, 0, false, state == PeerState.ALIVE, false, "");
   }
 
   private static GossipLoop.Snapshot sees(PeerStatus... members) {
@@ -63,7 +62,7 @@ class ViewCoordinatorTest {
 
   @Test
   void shouldWriteTheFirstViewWhenItCoordinates() {
-    gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.ALIVE));
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
     pass(viewCoordinator("n1"));
     assertThat(nodes()).containsExactly("n1", "n2");
     assertThat(adopted).containsExactly(store.view);
@@ -74,9 +73,9 @@ class ViewCoordinatorTest {
   void shouldStandInOneAfterTheOtherForACoordinatorThatDoesNotAct() {
     gossip =
         sees(
-            member("n1", MemberState.ALIVE),
-            member("n2", MemberState.ALIVE),
-            member("n3", MemberState.ALIVE));
+            member("n1", PeerState.ALIVE),
+            member("n2", PeerState.ALIVE),
+            member("n3", PeerState.ALIVE));
     ViewCoordinator second = viewCoordinator("n2");
     ViewCoordinator third = viewCoordinator("n3");
     for (int i = 0; i < 5; i++) {
@@ -97,8 +96,8 @@ class ViewCoordinatorTest {
   void shouldGiveANodeThatKeepsPausingNoSlotsThoughItHasTheLowestId() {
     store.view = ShardsFixture.view("n1", "n2", "n3");
     PeerStatus pausing =
-        new PeerStatus(node("n1"), 1, MemberState.UNREACHABLE, 0, 0, 0, false, true, true, "");
-    gossip = sees(pausing, member("n2", MemberState.ALIVE), member("n3", MemberState.ALIVE));
+        new PeerStatus(node("n1"), 1, PeerState.UNREACHABLE, 0, 0, 0, false, true, true, "");
+    gossip = sees(pausing, member("n2", PeerState.ALIVE), member("n3", PeerState.ALIVE));
     pass(viewCoordinator("n1"));
     assertThat(store.written).isEmpty();
     pass(viewCoordinator("n2"));
@@ -109,9 +108,9 @@ class ViewCoordinatorTest {
   void shouldGiveANodeThatWasDeadNoSlotsUntilItIsBackInTheStore() {
     ViewCoordinator viewCoordinator = viewCoordinator("n1");
     store.memberIds = Set.of("n1");
-    gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.DEAD));
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.DEAD));
     pass(viewCoordinator);
-    gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.ALIVE));
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
     pass(viewCoordinator);
     assertThat(nodes()).containsExactly("n1");
     store.memberIds = Set.of("n1", "n2");
@@ -123,12 +122,11 @@ class ViewCoordinatorTest {
   void shouldMoveTheSlotsOfANodeThatIsBackBeforeTheStoreAnswers() {
     store.view = ShardsFixture.view("n1", "n2");
     ViewCoordinator viewCoordinator = viewCoordinator("n2");
-    GossipLoop.Snapshot both =
-        sees(member("n1", MemberState.ALIVE), member("n2", MemberState.ALIVE));
+    GossipLoop.Snapshot both = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
     gossip = both;
     pass(viewCoordinator);
     store.away = true;
-    gossip = sees(member("n1", MemberState.DEAD), member("n2", MemberState.ALIVE));
+    gossip = sees(member("n1", PeerState.DEAD), member("n2", PeerState.ALIVE));
     pass(viewCoordinator);
     store.away = false;
     store.memberIds = Set.of("n2");
@@ -143,7 +141,7 @@ class ViewCoordinatorTest {
     ViewCoordinator viewCoordinator =
         new ViewCoordinator(slots, store, () -> gossip, (previous, next) -> {}, () -> nowNanos);
     store.view = ShardsFixture.view("n1", "n2");
-    gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.ALIVE));
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
     pass(viewCoordinator);
     slots.outdate();
     store.memberIds = Set.of("n2");
@@ -156,7 +154,7 @@ class ViewCoordinatorTest {
 
   @Test
   void shouldOnlyReadWhenAnotherNodeCoordinates() {
-    gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.ALIVE));
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
     ViewCoordinator viewCoordinator = viewCoordinator("n2");
     pass(viewCoordinator);
     assertThat(store.view).isNull();
@@ -169,12 +167,12 @@ class ViewCoordinatorTest {
   @Test
   void shouldCoordinateInPlaceOfALowerNodeThatIsSilent() {
     store.view = ShardsFixture.view("n1", "n2");
-    gossip = sees(member("n1", MemberState.UNREACHABLE), member("n2", MemberState.ALIVE));
+    gossip = sees(member("n1", PeerState.UNREACHABLE), member("n2", PeerState.ALIVE));
     ViewCoordinator viewCoordinator = viewCoordinator("n2");
     pass(viewCoordinator);
     assertThat(store.written).as("a silent node keeps its slots").isEmpty();
 
-    gossip = sees(member("n1", MemberState.DEAD), member("n2", MemberState.ALIVE));
+    gossip = sees(member("n1", PeerState.DEAD), member("n2", PeerState.ALIVE));
     pass(viewCoordinator);
     assertThat(nodes()).containsExactly("n2");
     assertThat(adopted).extracting(View::epoch).containsExactly(1L, 2L);
@@ -182,7 +180,7 @@ class ViewCoordinatorTest {
 
   @Test
   void shouldGiveASilentStrangerNoSlots() {
-    gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.SUSPECT));
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.SUSPECT));
     pass(viewCoordinator("n1"));
     assertThat(nodes()).containsExactly("n1");
   }
@@ -200,9 +198,9 @@ class ViewCoordinatorTest {
     store.view = ShardsFixture.view("n1", "n2", "n3");
     gossip =
         sees(
-            member("n1", MemberState.ALIVE),
-            member("n2", MemberState.ALIVE),
-            member("n3", MemberState.ALIVE));
+            member("n1", PeerState.ALIVE),
+            member("n2", PeerState.ALIVE),
+            member("n3", PeerState.ALIVE));
     ViewCoordinator leaving = viewCoordinator("n3");
     pass(leaving);
     int own = slots("n3");
@@ -224,7 +222,7 @@ class ViewCoordinatorTest {
   @Test
   void shouldNotPassSlotsBackAndForthWhenAllNodesStop() {
     store.view = ShardsFixture.view("n1", "n2");
-    gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.ALIVE));
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
     List<ViewCoordinator> all = List.of(viewCoordinator("n1"), viewCoordinator("n2"));
     all.forEach(this::pass);
     List<Promise<Void>> ends = List.of(Promise.promise(), Promise.promise());
@@ -243,7 +241,7 @@ class ViewCoordinatorTest {
   @Test
   void shouldGiveNoSlotsToSilentNodesNorWaitForThem() {
     store.view = ShardsFixture.view("n1", "n2");
-    gossip = sees(member("n1", MemberState.UNREACHABLE), member("n2", MemberState.ALIVE));
+    gossip = sees(member("n1", PeerState.UNREACHABLE), member("n2", PeerState.ALIVE));
     ViewCoordinator leaving = viewCoordinator("n2");
     pass(leaving);
     Promise<Void> end = Promise.promise();
@@ -255,7 +253,7 @@ class ViewCoordinatorTest {
   @Test
   void shouldEndItsDrainWhenTheStoreHangs() {
     store.view = ShardsFixture.view("n1", "n2");
-    gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.ALIVE));
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
     ViewCoordinator leaving = viewCoordinator("n2");
     pass(leaving);
     store.holding = true;
@@ -274,10 +272,10 @@ class ViewCoordinatorTest {
     store.view = ShardsFixture.view("n1", "n2", "n3", "n4");
     gossip =
         sees(
-            member("n1", MemberState.ALIVE),
-            member("n2", MemberState.ALIVE),
-            member("n3", MemberState.ALIVE),
-            member("n4", MemberState.DEAD));
+            member("n1", PeerState.ALIVE),
+            member("n2", PeerState.ALIVE),
+            member("n3", PeerState.ALIVE),
+            member("n4", PeerState.DEAD));
     ViewCoordinator first = viewCoordinator("n1");
     ViewCoordinator second = viewCoordinator("n2");
     nowNanos += SECOND;
@@ -287,10 +285,10 @@ class ViewCoordinatorTest {
     long epoch = store.view.epoch();
     gossip =
         sees(
-            member("n1", MemberState.DEAD),
-            member("n2", MemberState.ALIVE),
-            member("n3", MemberState.ALIVE),
-            member("n4", MemberState.DEAD));
+            member("n1", PeerState.DEAD),
+            member("n2", PeerState.ALIVE),
+            member("n3", PeerState.ALIVE),
+            member("n4", PeerState.DEAD));
     // This coordinator has a stale view. Its write is rejected, so it reloads and continues.
     second.step();
     second.step();
@@ -303,7 +301,7 @@ class ViewCoordinatorTest {
   @Test
   void shouldTakeTheSlotsOfANodeThatLeft() {
     store.view = ShardsFixture.view("n1", "n2");
-    gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.LEFT));
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.LEFT));
     pass(viewCoordinator("n1"));
     assertThat(nodes()).containsExactly("n1");
   }
@@ -314,7 +312,7 @@ class ViewCoordinatorTest {
     View shared = ShardsFixture.view("n2", "n3");
     store.view = shared;
     store.memberIds = Set.of("n1", "n2", "n3");
-    gossip = sees(member("n1", MemberState.ALIVE));
+    gossip = sees(member("n1", PeerState.ALIVE));
     ViewCoordinator viewCoordinator = viewCoordinator("n1");
     for (int i = 0; i < 60; i++) {
       pass(viewCoordinator);
@@ -330,7 +328,7 @@ class ViewCoordinatorTest {
 
   @Test
   void shouldWriteNothingWhileImpairedOrInAMinorityOrTheStoreIsAway() {
-    List<PeerStatus> members = List.of(member("n1", MemberState.ALIVE));
+    List<PeerStatus> members = List.of(member("n1", PeerState.ALIVE));
     ViewCoordinator viewCoordinator = viewCoordinator("n1");
     gossip = new GossipLoop.Snapshot(members, true, true, 1);
     pass(viewCoordinator);
@@ -348,7 +346,7 @@ class ViewCoordinatorTest {
   @Test
   void shouldKeepANodeOfTheViewThatGossipHasNotMetForAWhile() {
     store.view = ShardsFixture.view("n1", "n2");
-    gossip = sees(member("n1", MemberState.ALIVE));
+    gossip = sees(member("n1", PeerState.ALIVE));
     ViewCoordinator viewCoordinator = viewCoordinator("n1");
     for (int second = 0; second < 9; second++) {
       pass(viewCoordinator);
@@ -364,22 +362,22 @@ class ViewCoordinatorTest {
     store.view = ShardsFixture.view("n1", "n2", "n3");
     gossip =
         sees(
-            member("n1", MemberState.ALIVE),
-            member("n2", MemberState.ALIVE),
-            member("n3", MemberState.ALIVE));
+            member("n1", PeerState.ALIVE),
+            member("n2", PeerState.ALIVE),
+            member("n3", PeerState.ALIVE));
     ViewCoordinator viewCoordinator = viewCoordinator("n1");
     pass(viewCoordinator);
     // Another node coordinates for a while. This node then resumes, with a view that contains a
     // node it has not heard from.
-    gossip = sees(member("n0", MemberState.ALIVE), member("n1", MemberState.ALIVE));
+    gossip = sees(member("n0", PeerState.ALIVE), member("n1", PeerState.ALIVE));
     nowNanos += 60 * SECOND;
     pass(viewCoordinator);
     store.view = ShardsFixture.after(store.view, "n1", "n2", "n3", "n4");
     gossip =
         sees(
-            member("n1", MemberState.ALIVE),
-            member("n2", MemberState.ALIVE),
-            member("n3", MemberState.ALIVE));
+            member("n1", PeerState.ALIVE),
+            member("n2", PeerState.ALIVE),
+            member("n3", PeerState.ALIVE));
     pass(viewCoordinator);
     assertThat(nodes()).containsExactly("n1", "n2", "n3", "n4");
     nowNanos += 11 * SECOND;
@@ -389,7 +387,7 @@ class ViewCoordinatorTest {
 
   @Test
   void shouldReadAtOnceWhenSomebodyElseWasFirst() {
-    gossip = sees(member("n1", MemberState.ALIVE));
+    gossip = sees(member("n1", PeerState.ALIVE));
     ViewCoordinator viewCoordinator = viewCoordinator("n1");
     store.beaten = true;
     pass(viewCoordinator);
@@ -404,7 +402,7 @@ class ViewCoordinatorTest {
 
   @Test
   void shouldAskOneThingAtATime() {
-    gossip = sees(member("n1", MemberState.ALIVE));
+    gossip = sees(member("n1", PeerState.ALIVE));
     ViewCoordinator viewCoordinator = viewCoordinator("n1");
     store.holding = true;
     pass(viewCoordinator);
@@ -417,7 +415,7 @@ class ViewCoordinatorTest {
   @Test
   void shouldReadTheViewOnlyWhenItsEpochIsAnotherOne() {
     store.view = ShardsFixture.view("n1", "n2");
-    gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.ALIVE));
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
     ViewCoordinator viewCoordinator = viewCoordinator("n2");
     for (int i = 0; i < 10; i++) {
       pass(viewCoordinator);
@@ -434,7 +432,7 @@ class ViewCoordinatorTest {
 
   @Test
   void shouldWriteTheViewAgainThatTheStoreLost() {
-    gossip = sees(member("n1", MemberState.ALIVE));
+    gossip = sees(member("n1", PeerState.ALIVE));
     ViewCoordinator viewCoordinator = viewCoordinator("n1");
     pass(viewCoordinator);
     store.view = null;
@@ -447,7 +445,7 @@ class ViewCoordinatorTest {
   void shouldNotGoBackToAnOlderView() {
     View first = ShardsFixture.view("n1", "n2");
     store.view = ShardsFixture.after(first, "n1");
-    gossip = sees(member("n0", MemberState.ALIVE), member("n1", MemberState.ALIVE));
+    gossip = sees(member("n0", PeerState.ALIVE), member("n1", PeerState.ALIVE));
     ViewCoordinator viewCoordinator = viewCoordinator("n1");
     pass(viewCoordinator);
     store.view = first;
@@ -461,8 +459,8 @@ class ViewCoordinatorTest {
     PeerStatus[] all = new PeerStatus[5];
     PeerStatus[] split = new PeerStatus[5];
     for (int i = 0; i < 5; i++) {
-      all[i] = member("n" + (i + 1), MemberState.ALIVE);
-      split[i] = member("n" + (i + 1), i < 3 ? MemberState.UNREACHABLE : MemberState.ALIVE);
+      all[i] = member("n" + (i + 1), PeerState.ALIVE);
+      split[i] = member("n" + (i + 1), i < 3 ? PeerState.UNREACHABLE : PeerState.ALIVE);
     }
     gossip = sees(all);
     ViewCoordinator viewCoordinator = viewCoordinator("n4");
@@ -502,7 +500,7 @@ class ViewCoordinatorTest {
   private static PeerStatus reading(String id, int lowest, int highest) {
     Endpoint at = node(id).gossip();
     NodeInfo node = new NodeInfo(id, "", at, at, at, at, 0, 1, new FormatLevels(lowest, highest));
-    return new PeerStatus(node, 1, MemberState.ALIVE, 0, 0, 0, false, true, false, "");
+    return new PeerStatus(node, 1, PeerState.ALIVE, 0, 0, 0, false, true, false, "");
   }
 
   @Test
@@ -510,9 +508,9 @@ class ViewCoordinatorTest {
     store.view = ShardsFixture.view("n1", "n2", "n3");
     gossip =
         sees(
-            member("n1", MemberState.ALIVE),
-            member("n2", MemberState.ALIVE),
-            member("n3", MemberState.ALIVE));
+            member("n1", PeerState.ALIVE),
+            member("n2", PeerState.ALIVE),
+            member("n3", PeerState.ALIVE));
     ViewCoordinator first = viewCoordinator("n1");
     ViewCoordinator second = viewCoordinator("n2");
     pass(first);
@@ -521,9 +519,9 @@ class ViewCoordinatorTest {
     store.away = true;
     gossip =
         sees(
-            member("n1", MemberState.ALIVE),
-            member("n2", MemberState.ALIVE),
-            member("n3", MemberState.DEAD));
+            member("n1", PeerState.ALIVE),
+            member("n2", PeerState.ALIVE),
+            member("n3", PeerState.DEAD));
     for (int i = 0; i < 10; i++) {
       pass(first);
       pass(second);
@@ -545,9 +543,9 @@ class ViewCoordinatorTest {
     store.view = ShardsFixture.view("n1", "n2", "n3");
     gossip =
         sees(
-            member("n1", MemberState.ALIVE),
-            member("n2", MemberState.ALIVE),
-            member("n3", MemberState.UNREACHABLE));
+            member("n1", PeerState.ALIVE),
+            member("n2", PeerState.ALIVE),
+            member("n3", PeerState.UNREACHABLE));
     ViewCoordinator first = viewCoordinator("n1");
     pass(first);
     store.away = true;
@@ -563,7 +561,7 @@ class ViewCoordinatorTest {
     ViewCoordinator viewCoordinator =
         new ViewCoordinator(slots, store, () -> gossip, (previous, next) -> {}, () -> nowNanos);
     store.view = ShardsFixture.view("n1", "n2").withEpoch(17);
-    gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.ALIVE));
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
     pass(viewCoordinator);
     slots.outdate();
 
