@@ -15,6 +15,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -74,18 +75,18 @@ public final class CheckTable {
     }
   }
 
-  private final ClientTable clients;
+  private final CheckedClients clients;
   private final ShardClock clock;
-  private final VerdictSink sink;
+  private final BiConsumer<String, SavedChecks> history;
   private final Map<String, Entry> byId = new HashMap<>();
   private final Quota entries = new Quota();
   private final Set<String> unsaved = new LinkedHashSet<>();
   private final ArrayDeque<String> toSweep = new ArrayDeque<>();
 
-  CheckTable(ClientTable clients, ShardClock clock, VerdictSink sink) {
+  CheckTable(CheckedClients clients, ShardClock clock, BiConsumer<String, SavedChecks> history) {
     this.clients = clients;
     this.clock = clock;
-    this.sink = sink;
+    this.history = history;
   }
 
   /** Returns a service's window, or null if none of its last checks has failed. */
@@ -136,7 +137,7 @@ public final class CheckTable {
         && !entry.unlistedMillis.isEmpty()) {
       List<Long> last = List.of(entry.unlistedMillis.remove(entry.unlistedMillis.size() - 1));
       var shortened = new CheckResults(0, 0, (int) Math.max(1, millis), known.cause());
-      sink.onFailedChecks(id, new SavedChecks(shortened, 0, 0, false, last));
+      history.accept(id, new SavedChecks(shortened, 0, 0, false, last));
       unsaved.add(id);
     }
     entry.countedMillis = 0;
@@ -227,7 +228,7 @@ public final class CheckTable {
   }
 
   private boolean isOver(int row) {
-    return RowFlags.verdict(clients.records().flags(row)).isOver();
+    return clients.verdict(row).isOver();
   }
 
   /** No outage reaches back beyond an ALIVE, so the failures before it must count by themselves. */
@@ -260,7 +261,7 @@ public final class CheckTable {
 
   private void list(String id, Entry entry) {
     if (!entry.unlistedMillis.isEmpty()) {
-      sink.onFailedChecks(id, saved(entry));
+      history.accept(id, saved(entry));
       entry.unlistedMillis = new ArrayList<>();
       unsaved.add(id);
     }

@@ -77,7 +77,7 @@ final class ClientJudge {
     this.clock = clock;
     this.profiles = options.allProfiles();
     this.probes = new ProbeFailures(clients, clients::lastArrivalNanos);
-    this.checks = new CheckTable(clients, clock, sink);
+    this.checks = new CheckTable(clients, clock, sink::onFailedChecks);
     this.deadlines = new Deadlines(clients, blind, clock, options.reconnectGraceNanos());
     this.traces = new ClientTraces(clock, clients, deadlines);
   }
@@ -300,7 +300,7 @@ final class ClientJudge {
   boolean hasNeverCome(int row) {
     // The start of a run leaves a job DEAD, but the job has come.
     Job job = clients.jobs().of(row);
-    return verdict(row) == Verdict.DEAD && isUnproven(row) && (job == null || !job.isRunning);
+    return verdict(row) == Verdict.DEAD && isUnproven(row) && (job == null || !job.isRunning());
   }
 
   /** Whether the client is listed, but has given no sign of life yet. */
@@ -322,7 +322,7 @@ final class ClientJudge {
   /** Whether a DEAD job has started a run that may yet take too long. */
   boolean awaitsEndOfRun(int row) {
     Job job = clients.jobs().of(row);
-    return job != null && job.missedBeforeRun >= 0 && verdict(row) == Verdict.DEAD;
+    return job != null && job.missedBeforeRun() >= 0 && verdict(row) == Verdict.DEAD;
   }
 
   /** Keeps a DEAD or LEFT row for the retention time, counted from the given time. */
@@ -378,9 +378,9 @@ final class ClientJudge {
   private void onRunTooLong(int row) {
     Job job = Objects.requireNonNull(clients.jobs().of(row));
     String missed =
-        job.missedBeforeRun == 0 ? "" : "; runs missed before it: " + job.missedBeforeRun;
+        job.missedBeforeRun() == 0 ? "" : "; runs missed before it: " + job.missedBeforeRun();
     String reason = "still failing: " + jobReason(row, true) + missed + blindReason(row);
-    job.missedBeforeRun = -1;
+    job.setMissedBeforeRun(-1);
     change(row, Verdict.DEAD, Evidence.SILENCE, reason + sightReason(row));
   }
 
@@ -389,7 +389,7 @@ final class ClientJudge {
     if (isReported(row)) {
       return false;
     } else if (isJob(row)) {
-      long lastNanos = Objects.requireNonNull(clients.jobs().of(row)).lastNanos;
+      long lastNanos = Objects.requireNonNull(clients.jobs().of(row)).lastNanos();
       return blind.isInMinority() || blind.hasNodeGoneAfter(lastNanos);
     } else if (clients.is(row, RowFlags.UNHEARD)) {
       return true;
@@ -657,10 +657,23 @@ final class ClientJudge {
     return clients.isViaBroker(row) ? blind.brokerStartBefore(nanos) : blind.startBefore(nanos);
   }
 
+  private ClientReasonText.Numbers numbers(Job job, double deadPhi) {
+    long silenceNanos = Math.max(0, clock.nowNanos() - job.lastNanos());
+    return new ClientReasonText.Numbers(
+        silenceNanos,
+        0,
+        job.intervalNanos(),
+        ClientReasonText.Origin.AGREED,
+        job.intervalNanos() == 0 ? 0 : silenceNanos / job.intervalNanos(),
+        0,
+        job.phi(deadPhi, clock.nowNanos(), clock),
+        job.graceNanos());
+  }
+
   ClientReasonText.Numbers numbers(int row) {
     Job job = clients.jobs().of(row);
     if (job != null) {
-      return job.numbers(clients.profile(row).deadPhi(), clock);
+      return numbers(job, clients.profile(row).deadPhi());
     }
     long[] page = records.page(row);
     int at = records.at(row);
@@ -742,8 +755,8 @@ final class ClientJudge {
     if (job == null || verdict(row) != Verdict.DEAD) {
       return 0;
     }
-    long missed = job.missedRuns(clock) - (isReported(row) || job.isRunning ? 0 : 1);
-    return Math.max(0, job.missedBeforeRun) + Math.max(0, missed);
+    long missed = job.missedRuns(clock) - (isReported(row) || job.isRunning() ? 0 : 1);
+    return Math.max(0, job.missedBeforeRun()) + Math.max(0, missed);
   }
 
   private @Nullable String jobReason(int row, boolean isLate) {

@@ -94,11 +94,11 @@ final class ClientReader {
         isAwaited ? (silence - deadlines.blindNanosUntil(row, nowNanos)) / 1_000_000 : 0,
         isAwaited && deadlines.isExcused(row),
         !judge.verdict(row).isOver() && judge.probes().neverAnswered(row),
-        job != null && job.isRunning
-            ? nowEpochMillis - (nowNanos - job.startedNanos) / 1_000_000
+        job != null && job.isRunning()
+            ? nowEpochMillis - (nowNanos - job.startedNanos()) / 1_000_000
             : 0,
-        judge.awaitsEndOfRun(row) && job != null ? job.missedBeforeRun : -1,
-        job != null ? job.deadlineBeforeJumpMillis : postponedMillis,
+        judge.awaitsEndOfRun(row) && job != null ? job.missedBeforeRun() : -1,
+        job != null ? job.deadlineBeforeJumpMillis() : postponedMillis,
         ClientRecord.NO_LOG,
         judge.checks().saved(row),
         isAwaited ? (clients.lastArrivalNanos(row) - judge.sureUntilNanos(row)) / 1_000_000 : 0);

@@ -1,6 +1,7 @@
 package io.phial.core.shard;
 
 import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.core.limits.SharedCapacity;
 import io.phial.core.rows.ColdFieldArena;
 import io.phial.core.rows.DeadRowQueue;
@@ -19,7 +20,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Stores a shard's clients and indexes them by id and by session. */
-final class ClientTable {
+final class ClientTable implements CheckedClients {
   static final int NONE = RowStorage.NONE;
 
   /** Maximum number of rows moved, and of ids examined, per call to {@link #compact}. */
@@ -145,7 +146,13 @@ final class ClientTable {
     probes.set(row, probe);
   }
 
-  boolean isProbed(int row) {
+  @Override
+  public Verdict verdict(int row) {
+    return RowFlags.verdict(records.flags(row));
+  }
+
+  @Override
+  public boolean isProbed(int row) {
     return probes.get(row) != null;
   }
 
@@ -159,14 +166,15 @@ final class ClientTable {
   }
 
   /** Returns the time of a service's last beat, or the end of the silence that it announced. */
-  long lastArrivalNanos(int row) {
+  @Override
+  public long lastArrivalNanos(int row) {
     return PhiModel.lastArrivalNanos(records.page(row), records.at(row));
   }
 
   /** As {@link #lastArrivalNanos}, or the time from which a job's schedule counts. */
   long lastReportNanos(int row) {
     Job job = jobs.of(row);
-    return job == null ? lastArrivalNanos(row) : job.lastNanos;
+    return job == null ? lastArrivalNanos(row) : job.lastNanos();
   }
 
   /** As {@link #lastArrivalNanos}, but an announced silence counts from its announcement. */
@@ -176,11 +184,12 @@ final class ClientTable {
   }
 
   /** Returns the interval by which a client is judged; 0 for a job without a schedule. */
-  long intervalNanos(int row) {
+  @Override
+  public long intervalNanos(int row) {
     Job job = jobs.of(row);
     return job == null
         ? PhiModel.intervalNanos(records.page(row), records.at(row))
-        : job.intervalNanos;
+        : job.intervalNanos();
   }
 
   /** Returns the grace of a service with a fixed timeout, or else 0. */
@@ -227,7 +236,8 @@ final class ClientTable {
     return ColdFieldArena.hash(id, seed);
   }
 
-  int rowOf(String id) {
+  @Override
+  public int rowOf(String id) {
     return byId.find(hash(id), id);
   }
 
@@ -395,7 +405,8 @@ final class ClientTable {
     return records.rowsHeld() * 64 + ids.bytesHeld();
   }
 
-  String id(int row) {
+  @Override
+  public String id(int row) {
     return ids.id(records.idReference(row));
   }
 
@@ -411,7 +422,8 @@ final class ClientTable {
     return ids.hasTicket(records.idReference(row), session, ticket, secret);
   }
 
-  long incarnation(int row) {
+  @Override
+  public long incarnation(int row) {
     return ids.incarnation(records.idReference(row));
   }
 
@@ -460,7 +472,7 @@ final class ClientTable {
   private Watch watch(int row) {
     Job job = jobs.of(row);
     if (job != null) {
-      return new Watch.Job(job.graceNanos, job.cron, job.runNanosMax);
+      return job.declaration();
     }
     return timeoutGraceNanos(row) == 0 ? Watch.PHI : new Watch.Service(timeoutGraceNanos(row));
   }

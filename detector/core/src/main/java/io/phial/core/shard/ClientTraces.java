@@ -103,7 +103,7 @@ public final class ClientTraces {
   private long riseNanos(int row) {
     Job job = clients.jobs().of(row);
     return job != null
-        ? job.lastNanos + job.waitNanos(clock)
+        ? job.lastNanos() + job.waitNanos(clock)
         : clients.lastArrivalNanos(row) + clients.intervalNanos(row);
   }
 

@@ -7,6 +7,7 @@ import io.phial.common.DurationText;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Cron;
+import io.phial.core.spec.Watch;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * clock. Only the next run of a cron expression comes from the wall clock.
  */
 final class Job {
+  /** The {@link #silenceNanos} of a job that has never reported. */
+  public static final long SILENCE_UNKNOWN = Long.MAX_VALUE;
 
   /** The wait of a job that has no schedule and is not running: 73 years. */
   private static final long NEVER_NANOS = Long.MAX_VALUE / 4;
@@ -38,26 +41,26 @@ final class Job {
   long runNanosMax;
 
   /** The end of the last run, the oldest start without an end, or the start of the schedule. */
-  long lastNanos;
+  private long lastNanos;
 
   /** When the access node read the last end or first start of a run. Unset before any report. */
   private long readNanos;
 
   private boolean hasReported;
 
-  boolean isRunning;
+  private boolean isRunning;
 
   /** When a node read the latest start, while a run has not ended. */
-  long startedNanos;
+  private long startedNanos;
 
   /**
    * If the job was DEAD at the start of a run that has neither ended nor been reported as too long:
    * how many runs it had missed by then. Otherwise -1.
    */
-  long missedBeforeRun = -1;
+  private long missedBeforeRun = -1;
 
   /** Its deadline in Unix time before the wall clock jumped, or 0 if it has reported since. */
-  long deadlineBeforeJumpMillis;
+  private long deadlineBeforeJumpMillis;
 
   /** The Unix time of the cron expression's next run, or 0 until it is needed. */
   private long nextEpochMillis;
@@ -88,7 +91,68 @@ final class Job {
 
   /** Returns the time since the last report was read. A schedule's start is no report. */
   long silenceNanos(long nowNanos) {
-    return hasReported ? Math.max(0, nowNanos - readNanos) : Shard.SILENCE_UNKNOWN;
+    return hasReported ? Math.max(0, nowNanos - readNanos) : SILENCE_UNKNOWN;
+  }
+
+  /** A run has started, and a node has read that at this instant. */
+  void onStart(long readAtNanos) {
+    isRunning = true;
+    startedNanos = readAtNanos;
+  }
+
+  /** Remembers the deadline that the job had, in Unix time, before the wall clock jumped. */
+  void onClockJump(long deadlineMillis) {
+    deadlineBeforeJumpMillis = deadlineMillis;
+  }
+
+  /** Sets {@link #missedBeforeRun()}. */
+  void setMissedBeforeRun(long runs) {
+    missedBeforeRun = runs;
+  }
+
+  /** Returns what the job or its operator has declared. */
+  Watch.Job declaration() {
+    return new Watch.Job(graceNanos, cron, runNanosMax);
+  }
+
+  /** Returns whether a cron expression gives the schedule. */
+  boolean hasCron() {
+    return cron != null;
+  }
+
+  /** Returns the longest time between two runs, or 0 without a schedule. */
+  long intervalNanos() {
+    return intervalNanos;
+  }
+
+  /** Returns how late a run may be. */
+  long graceNanos() {
+    return graceNanos;
+  }
+
+  /** Returns the instant from which {@link #waitNanos} counts. */
+  long lastNanos() {
+    return lastNanos;
+  }
+
+  /** Returns whether a run has started and not ended. */
+  boolean isRunning() {
+    return isRunning;
+  }
+
+  /** Returns when a node read the start of the present run. */
+  long startedNanos() {
+    return startedNanos;
+  }
+
+  /** Returns how many runs a DEAD job had missed before its present one, or -1. */
+  long missedBeforeRun() {
+    return missedBeforeRun;
+  }
+
+  /** Returns its deadline in Unix time before the wall clock jumped, or 0. */
+  long deadlineBeforeJumpMillis() {
+    return deadlineBeforeJumpMillis;
   }
 
   void forgetNextRun() {
@@ -151,19 +215,6 @@ final class Job {
   /** The reported phi rises evenly during the grace, from 0 to the threshold of DEAD. */
   double phi(double deadPhi, long atNanos, ShardClock clock) {
     return deadPhi * Math.max(0, atNanos - lastNanos - waitNanos(clock)) / graceNanos;
-  }
-
-  ClientReasonText.Numbers numbers(double deadPhi, ShardClock clock) {
-    long silenceNanos = Math.max(0, clock.nowNanos() - lastNanos);
-    return new ClientReasonText.Numbers(
-        silenceNanos,
-        0,
-        intervalNanos,
-        ClientReasonText.Origin.AGREED,
-        intervalNanos == 0 ? 0 : silenceNanos / intervalNanos,
-        0,
-        phi(deadPhi, clock.nowNanos(), clock),
-        graceNanos);
   }
 
   /** Returns the reason of a job, or null if it waits for its next run at an interval. */

@@ -30,12 +30,12 @@ public final class JobRuns {
   /** Returns whether the client is a job with a run that has started and not ended. */
   public boolean isRunning(int row) {
     Job job = clients.jobs().of(row);
-    return job != null && job.isRunning;
+    return job != null && job.isRunning();
   }
 
   /** Returns the time from the start of a job's run to an instant, or -1 if none is going on. */
   public long runningNanos(int row, long atNanos) {
-    return isRunning(row) ? Math.max(0, atNanos - job(row).startedNanos) : -1;
+    return isRunning(row) ? Math.max(0, atNanos - job(row).startedNanos()) : -1;
   }
 
   /** Returns whether the client is a job whose schedule comes from an operator. */
@@ -54,17 +54,16 @@ public final class JobRuns {
     Job job = job(row);
     Verdict verdict = judge.verdict(row);
     // If each start moved the deadline, a job whose runs all hang would never be reported.
-    boolean keepsDeadline = (job.isRunning && !verdict.isOver()) || judge.awaitsEndOfRun(row);
+    boolean keepsDeadline = (job.isRunning() && !verdict.isOver()) || judge.awaitsEndOfRun(row);
     long missed = judge.runsMissedWhileDead(row);
     count(row);
     if (!keepsDeadline) {
       job.restart(nowNanos);
       job.onReport(readNanos);
     }
-    job.isRunning = true;
-    job.startedNanos = readNanos;
+    job.onStart(readNanos);
     if (verdict == Verdict.DEAD) {
-      job.missedBeforeRun = missed;
+      job.setMissedBeforeRun(missed);
       judge.retire(row, clock.nowNanos());
     } else if (verdict == Verdict.ALIVE || keepsDeadline) {
       judge.arm(row);
@@ -97,7 +96,7 @@ public final class JobRuns {
       count(row);
     }
     // A run that had ended before a time of a cron expression cannot be the run for that time.
-    clients.jobs().restart(row, job(row).cron == null ? nowNanos : readNanos);
+    clients.jobs().restart(row, job(row).hasCron() ? readNanos : nowNanos);
     job(row).onReport(readNanos);
     return nanos < 0 ? "" : " after " + DurationText.rounded(nanos);
   }

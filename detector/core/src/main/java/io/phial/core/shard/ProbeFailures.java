@@ -21,10 +21,10 @@ final class ProbeFailures {
   private record Failure(FailedCheck check, long lastArrivalNanos, boolean neverAnswered) {}
 
   private final Map<String, Failure> byId = new HashMap<>();
-  private final ClientTable clients;
+  private final CheckedClients clients;
   private final IntToLongFunction lastArrivalNanos;
 
-  ProbeFailures(ClientTable clients, IntToLongFunction lastArrivalNanos) {
+  ProbeFailures(CheckedClients clients, IntToLongFunction lastArrivalNanos) {
     this.clients = clients;
     this.lastArrivalNanos = lastArrivalNanos;
   }
@@ -62,7 +62,7 @@ final class ProbeFailures {
     if (!never) {
       return reason + "; last check: " + cause;
     } else if (state == State.STARTING) {
-      boolean waits = RowFlags.verdict(clients.records().flags(row)) == Verdict.UNKNOWN;
+      boolean waits = clients.verdict(row) == Verdict.UNKNOWN;
       return (waits ? "starting: " : "never came up: ") + cause;
     }
     return state == State.SILENT ? "its agent's check fails: " + cause : cause;

@@ -206,7 +206,7 @@ final class RegistrationHandler {
 
   private boolean isRunDue(int row) {
     Job job = Objects.requireNonNull(clients.jobs().of(row));
-    return !job.isRunning && clock.nowNanos() - job.lastNanos >= job.waitNanos(clock);
+    return !job.isRunning() && clock.nowNanos() - job.lastNanos() >= job.waitNanos(clock);
   }
 
   /** Implements {@link Shard#onMissing}. */
@@ -352,7 +352,7 @@ final class RegistrationHandler {
       clients.jobs().onClockStep(row);
     }
     clients.absence(row).period =
-        BlindPeriod.ofOne(BlindCause.TAKEOVER, job.lastNanos, clock.nowNanos(), returnNanos);
+        BlindPeriod.ofOne(BlindCause.TAKEOVER, job.lastNanos(), clock.nowNanos(), returnNanos);
   }
 
   private void restoreEstimate(int row, ClientRecord record) {

@@ -56,7 +56,7 @@ public final class Shard {
   public static final int NONE = -1;
 
   /** See {@link #silenceNanos}. */
-  public static final long SILENCE_UNKNOWN = Long.MAX_VALUE;
+  public static final long SILENCE_UNKNOWN = Job.SILENCE_UNKNOWN;
 
   private static final int DUE_PER_TICK = 20_000;
   private static final int DUE_PER_STEP = 50;
@@ -600,8 +600,8 @@ public final class Shard {
         .jobs()
         .rows(
             (job, row) ->
-                job.deadlineBeforeJumpMillis != 0
-                    && job.deadlineBeforeJumpMillis < nowMillis
+                job.deadlineBeforeJumpMillis() != 0
+                    && job.deadlineBeforeJumpMillis() < nowMillis
                     && !judge.verdict(row).isOver());
   }
 
@@ -614,11 +614,12 @@ public final class Shard {
 
   private void onClockStep(int row, long stepMillis) {
     Job job = Objects.requireNonNull(clients.jobs().of(row));
-    if (job.deadlineBeforeJumpMillis == 0 && job.hasDeadline()) {
-      job.deadlineBeforeJumpMillis =
+    if (job.deadlineBeforeJumpMillis() == 0 && job.hasDeadline()) {
+      job.onClockJump(
           Math.max(
               0,
-              clock.epochMillisAt(judge.deadlines().deadlineNanos(row, Verdict.DEAD)) - stepMillis);
+              clock.epochMillisAt(judge.deadlines().deadlineNanos(row, Verdict.DEAD))
+                  - stepMillis));
     }
     clients.jobs().onClockStep(row);
     if (!judge.verdict(row).isOver()) {

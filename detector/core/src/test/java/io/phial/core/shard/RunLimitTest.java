@@ -14,7 +14,7 @@ class RunLimitTest {
     Job job = new Job();
     job.declare(
         ClientSpec.of("a").withSchedule(new Schedule("", "", intervalNanos, 0, declaredNanos)));
-    job.isRunning = true;
+    job.onStart(0);
     return job.waitNanos(null);
   }
 
