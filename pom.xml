@@ -866,7 +866,7 @@
                 <exclude>io/phial/membership/wire/**</exclude>
                 <exclude>io/phial/membership/net/**</exclude>
                 <exclude>io/phial/client/FailedChecks.java</exclude>
-                <exclude>io/phial/client/access/AccessProblems.java</exclude>
+                <exclude>io/phial/client/access/AccessErrorText.java</exclude>
                 <exclude>io/phial/client/access/Credentials.java</exclude>
                 <exclude>io/phial/client/access/Daemons.java</exclude>
                 <exclude>io/phial/client/access/NodeApi.java</exclude>
@@ -936,7 +936,7 @@
                   <exclude>io.phial.membership.net</exclude>
                   <exclude>io.phial.membership.shaded</exclude>
                   <exclude>io.phial.client.FailedChecks</exclude>
-                  <exclude>io.phial.client.access.AccessProblems</exclude>
+                  <exclude>io.phial.client.access.AccessErrorText</exclude>
                   <exclude>io.phial.client.access.Credentials</exclude>
                   <exclude>io.phial.client.access.Daemons</exclude>
                   <exclude>io.phial.client.access.NodeApi</exclude>

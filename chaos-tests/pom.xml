@@ -134,7 +134,7 @@
         <includes>
           <include>node.jvm</include>
         </includes>
-        <targetPath>io/phial/chaos/job</targetPath>
+        <targetPath>io/phial/chaos/benchmark/cost</targetPath>
       </resource>
     </resources>
     <testResources>
@@ -241,7 +241,7 @@
                   <arg value="git describe --always --dirty --abbrev=12 --exclude='*'"/>
                 </exec>
                 <property name="phial.commit" value=""/>
-                <echo file="${project.build.outputDirectory}/io/phial/chaos/prove/commit" message="${phial.commit}"/>
+                <echo file="${project.build.outputDirectory}/io/phial/chaos/claims/runner/commit" message="${phial.commit}"/>
               </target>
             </configuration>
           </execution>

@@ -13,7 +13,7 @@
   <name>Phial agent</name>
 
   <properties>
-    <main.class>io.phial.agent.Main</main.class>
+    <main.class>io.phial.agent.AgentMain</main.class>
   </properties>
   <dependencies>
     <dependency>

@@ -13,7 +13,7 @@
   <name>Phial controller for Kubernetes</name>
 
   <properties>
-    <main.class>io.phial.controller.Main</main.class>
+    <main.class>io.phial.controller.ControllerMain</main.class>
   </properties>
   <dependencyManagement>
     <dependencies>

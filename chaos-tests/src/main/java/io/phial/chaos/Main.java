@@ -1,14 +1,14 @@
 package io.phial.chaos;
 
-import io.phial.chaos.bench.BenchCommand;
-import io.phial.chaos.check.real.CheckCommand;
-import io.phial.chaos.check.real.SoakCommand;
-import io.phial.chaos.cost.CostCommand;
-import io.phial.chaos.prove.ProveCommand;
-import io.phial.chaos.qos.QosCommand;
-import io.phial.chaos.qos.RecordCommand;
+import io.phial.chaos.benchmark.cost.CostCommand;
+import io.phial.chaos.benchmark.qos.QosCommand;
+import io.phial.chaos.benchmark.qos.RecordCommand;
+import io.phial.chaos.checker.real.CheckCommand;
+import io.phial.chaos.checker.real.SoakCommand;
+import io.phial.chaos.claims.runner.ProveCommand;
+import io.phial.chaos.load.BenchCommand;
 import io.phial.chaos.scenario.CompareCommand;
-import io.phial.chaos.sim.SimCommand;
+import io.phial.chaos.simulator.SimCommand;
 import io.phial.client.NameCache;
 import java.util.Locale;
 import picocli.CommandLine;

@@ -1,13 +1,13 @@
 package io.phial.chaos;
 
-import io.phial.chaos.prove.Measurement;
-import io.phial.chaos.prove.Report;
+import io.phial.chaos.claims.runner.ClaimReport;
+import io.phial.chaos.claims.runner.Measurement;
 import io.phial.chaos.scenario.Backend;
 import io.phial.chaos.scenario.Playback;
 import io.phial.chaos.scenario.RealBackend;
 import io.phial.chaos.scenario.Scenario;
 import io.phial.chaos.scenario.ScenarioFile;
-import io.phial.chaos.sim.SimBackend;
+import io.phial.chaos.simulator.SimBackend;
 import io.phial.harness.Event;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -45,7 +45,7 @@ final class RunCommand implements Callable<Integer> {
   }
 
   @Spec private @Nullable CommandSpec spec;
-  @Mixin private Report report = new Report();
+  @Mixin private ClaimReport report = new ClaimReport();
 
   @Parameters(
       paramLabel = "SCENARIO",
@@ -70,7 +70,7 @@ final class RunCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     CommandLine line = Objects.requireNonNull(spec).commandLine();
-    Report.checkWritable(line, report.html());
+    ClaimReport.checkWritable(line, report.html());
     Map<String, Scenario> scenarios = new LinkedHashMap<>();
     for (String name : names.isEmpty() ? ScenarioFile.SHIPPED : names) {
       try {

@@ -24,7 +24,7 @@ public record ClusterSpec(
     Path javaHome,
     List<String> jvmArgs,
     List<String> settings,
-    Link link,
+    LinkConditions link,
     Duration interval,
     String python,
     @Nullable Path logs,
@@ -54,7 +54,7 @@ public record ClusterSpec(
 
   /** Three nodes, beats every second, 3 % loss and 10 ms mean jitter. */
   public static ClusterSpec defaults() {
-    Link link = new Link(0.03, Duration.ofMillis(10));
+    LinkConditions link = new LinkConditions(0.03, Duration.ofMillis(10));
     return new ClusterSpec(
         3, JavaCommand.HOME, List.of(), List.of(), link, Duration.ofSeconds(1), "python3", null, 1);
   }

@@ -63,11 +63,11 @@ public final class DemoCluster implements AutoCloseable {
           + Integer.toHexString(new SecureRandom().nextInt());
   private final NodeLauncher launcher;
   private final VerdictLog verdicts = new VerdictLog();
-  private final HealthBook health = new HealthBook();
+  private final FaultLog health = new FaultLog();
   private final Thread hook = new Thread(this::close, "demo-shutdown");
   private volatile @Nullable Path logs;
   private volatile @Nullable Cluster harness;
-  private @Nullable Programs programs;
+  private @Nullable ClientPrograms programs;
   private List<DemoNode> nodes = List.of();
   private volatile boolean keepsLogs;
   private volatile boolean closed;
@@ -123,7 +123,7 @@ public final class DemoCluster implements AutoCloseable {
     }
     Cluster cluster = Cluster.open(spec.nodes(), "n", Isolation.PROCESSES, logs());
     harness = cluster;
-    programs = new Programs(cluster, logs(), spec.python());
+    programs = new ClientPrograms(cluster, logs(), spec.python());
     nodes = cluster.members().stream().map(member -> new DemoNode(member, token)).toList();
     nodes.forEach(node -> node.member.onOutput(line -> onLine(node, line)));
   }
@@ -132,7 +132,8 @@ public final class DemoCluster implements AutoCloseable {
     if (!closed) {
       VerdictEvent.parse(line)
           .ifPresentOrElse(
-              event -> verdicts.add(Sighting.now(node.id(), event)), oddLines::incrementAndGet);
+              event -> verdicts.add(ObservedVerdict.now(node.id(), event)),
+              oddLines::incrementAndGet);
     }
   }
 
@@ -223,14 +224,14 @@ public final class DemoCluster implements AutoCloseable {
   }
 
   /** Returns the record of injected faults. */
-  public HealthBook health() {
+  public FaultLog health() {
     return health;
   }
 
   /** Returns the faults and verdicts so far, except first sightings. Works after closing. */
   public List<Event> events() {
-    List<Sighting> changes = verdicts.find(seen -> !seen.event().from().equals("UNKNOWN"));
-    return Stream.concat(health.events(), changes.stream().map(Sighting::toEvent)).toList();
+    List<ObservedVerdict> changes = verdicts.find(seen -> !seen.event().from().equals("UNKNOWN"));
+    return Stream.concat(health.events(), changes.stream().map(ObservedVerdict::toEvent)).toList();
   }
 
   /** Returns the log directory, which {@link #close()} deletes unless logs are kept. */
@@ -244,7 +245,7 @@ public final class DemoCluster implements AutoCloseable {
     return Optional.ofNullable(logs);
   }
 
-  Programs programs() {
+  ClientPrograms programs() {
     return Objects.requireNonNull(programs, "the cluster was not started");
   }
 

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.phial.demo.Faults.Fault;
 import io.phial.demo.Faults.Kind;
-import io.phial.node.api.PageHandler;
+import io.phial.node.api.WebUiHandler;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
@@ -34,12 +34,12 @@ final class DemoServer implements AutoCloseable {
               .setEventLoopPoolSize(1)
               .setMaxEventLoopExecuteTime(Duration.ofSeconds(30).toNanos())
               .setFileSystemOptions(new FileSystemOptions().setClassPathResolvingEnabled(false)));
-  private final PageHandler page;
-  private final Panel panel;
+  private final WebUiHandler page;
+  private final FaultPanel panel;
 
-  DemoServer(Panel panel) {
+  DemoServer(FaultPanel panel) {
     List<String> urls = panel.cluster.nodes().stream().map(node -> node.ports().url()).toList();
-    this.page = new PageHandler(() -> urls, "/demo/panel.js");
+    this.page = new WebUiHandler(() -> urls, "/demo/panel.js");
     this.panel = panel;
   }
 

@@ -13,7 +13,7 @@ import java.util.Map;
  */
 final class Faults {
   static final int FAULTS_MAX = 16;
-  static final Link LOSSY = new Link(0.4, Duration.ofMillis(30));
+  static final LinkConditions LOSSY = new LinkConditions(0.4, Duration.ofMillis(30));
   private static final long NEVER = Long.MAX_VALUE;
 
   /** What goes wrong. */
@@ -90,12 +90,12 @@ final class Faults {
   }
 
   /** The link between two subjects, apart from cuts. A fault never improves the usual one. */
-  Link link(String one, String other, Link usual) {
+  LinkConditions link(String one, String other, LinkConditions usual) {
     if (!has(Kind.LOSS, one) && !has(Kind.LOSS, other)) {
       return usual;
     }
     Duration jitter = Collections.max(List.of(usual.jitter(), LOSSY.jitter()));
-    return new Link(1 - (1 - usual.loss()) * (1 - LOSSY.loss()), jitter);
+    return new LinkConditions(1 - (1 - usual.loss()) * (1 - LOSSY.loss()), jitter);
   }
 
   synchronized List<Row> rows(long nowMillis) {

@@ -19,7 +19,7 @@ final class GossipRelay {
   private GossipRelay() {}
 
   /** Relays until the network is closed. */
-  static void start(Network network, List<DemoNode> nodes, Faults faults) {
+  static void start(LossyNetwork network, List<DemoNode> nodes, Faults faults) {
     Map<Integer, PublicPort> byHiddenPort = new ConcurrentHashMap<>();
     for (DemoNode node : nodes) {
       BiConsumer<Integer, byte[]> receiver =
@@ -29,7 +29,10 @@ final class GossipRelay {
               from.tcp().onNodeHeard();
               String sender = from.node().id();
               boolean cut = node.equals(from.next()) && faults.has(Faults.Kind.CUT, sender);
-              Link link = cut ? Link.CUT_OFF : faults.link(sender, node.id(), Link.PERFECT);
+              LinkConditions link =
+                  cut
+                      ? LinkConditions.CUT_OFF
+                      : faults.link(sender, node.id(), LinkConditions.PERFECT);
               network.send(link, from.udp(), data, node.sparePort());
             }
           };

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /**
  * The client programs in Java: the fleet, and the equivalents of the Python programs for machines
- * without Python. {@link Programs} builds their arguments.
+ * without Python. {@link ClientPrograms} builds their arguments.
  */
 final class JavaClients {
   /** Spreads out registrations, because the demo is not a load test. */
@@ -37,9 +37,15 @@ final class JavaClients {
       case "udp" -> connect(Transport.UDP, Stream.of(args[1]), args[2], interval);
       default -> {
         connect(
-            Transport.UDP, Programs.fleetIds("udp", Integer.parseInt(args[1])), args[2], interval);
+            Transport.UDP,
+            ClientPrograms.fleetIds("udp", Integer.parseInt(args[1])),
+            args[2],
+            interval);
         connect(
-            Transport.TCP, Programs.fleetIds("tcp", Integer.parseInt(args[3])), args[4], interval);
+            Transport.TCP,
+            ClientPrograms.fleetIds("tcp", Integer.parseInt(args[3])),
+            args[4],
+            interval);
       }
     }
     Thread.sleep(Long.MAX_VALUE);

@@ -14,24 +14,24 @@ import java.util.random.RandomGenerator;
 public final class LossyRelay implements AutoCloseable {
   private static final int MAPPINGS_MAX = 20_000;
 
-  final Network network;
+  final LossyNetwork network;
 
   private final int nodePort;
   private final Channel front;
-  private volatile Link link;
+  private volatile LinkConditions link;
 
   /** The socket for each client's port. Confined to the network's thread. */
   private final Map<Integer, Channel> mappings = new HashMap<>();
 
-  private LossyRelay(Endpoint node, Link link, RandomGenerator random) {
-    this.network = new Network(random);
+  private LossyRelay(Endpoint node, LinkConditions link, RandomGenerator random) {
+    this.network = new LossyNetwork(random);
     this.nodePort = node.port();
     this.link = link;
     this.front = network.open(0, this::onClientDatagram);
   }
 
   /** Starts a relay to a node on loopback; see {@link #endpoint()}. */
-  public static LossyRelay start(Endpoint node, Link link, RandomGenerator random) {
+  public static LossyRelay start(Endpoint node, LinkConditions link, RandomGenerator random) {
     return new LossyRelay(node, link, random);
   }
 
@@ -47,11 +47,11 @@ public final class LossyRelay implements AutoCloseable {
 
   /** Returns the address that clients use instead of the node's. */
   public Endpoint endpoint() {
-    return Network.endpoint(front);
+    return LossyNetwork.endpoint(front);
   }
 
   /** Changes the network conditions. Datagrams in flight are unaffected. */
-  void link(Link now) {
+  void link(LinkConditions now) {
     link = now;
   }
 

@@ -114,7 +114,7 @@ public final class Main implements Callable<Integer> {
         if (script) {
           ok = new Tour(cluster, narrator, Tour.LIMIT).play(clients);
         } else {
-          new Show(cluster, narrator).run(clients, port);
+          new InteractiveDemo(cluster, narrator).run(clients, port);
           ok = true;
         }
       } finally {
@@ -136,7 +136,7 @@ public final class Main implements Callable<Integer> {
       require(port == null || (port >= 0 && port <= 65_535), "--port", "0 to 65535", port);
       boolean isJava = Files.isExecutable(javaHome.resolve("bin/java"));
       require(isJava, "--node-java-home", "a directory with bin/java", javaHome);
-      Link link = new Link(loss, Duration.ofMillis(jitterMillis));
+      LinkConditions link = new LinkConditions(loss, Duration.ofMillis(jitterMillis));
       Duration interval = Duration.ofMillis(intervalMillis);
       // The demo has a job, and a node with jobs reports a problem unless it can save them.
       // Its alerts open and close quickly, so that the page keeps up with the buttons.

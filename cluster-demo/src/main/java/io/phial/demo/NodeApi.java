@@ -41,8 +41,8 @@ public final class NodeApi {
   }
 
   /** All clients by id; empty when there is no answer or only a partial one. */
-  public Optional<Map<String, ClientRow>> clients() throws InterruptedException {
-    Map<String, ClientRow> all = new LinkedHashMap<>();
+  public Optional<Map<String, ClientJson>> clients() throws InterruptedException {
+    Map<String, ClientJson> all = new LinkedHashMap<>();
     String after = "";
     for (int page = 0; page < PAGES_MAX; page++) {
       Optional<JsonNode> answer = list("limit=" + PAGE + "&after=" + after);
@@ -84,7 +84,7 @@ public final class NodeApi {
   }
 
   /** One client; empty when unknown here. */
-  public Optional<ClientRow> client(String id) throws InterruptedException {
+  public Optional<ClientJson> client(String id) throws InterruptedException {
     String path = URLEncoder.encode(id, StandardCharsets.UTF_8);
     return json("/v1/clients/" + path).map(NodeApi::readClient);
   }
@@ -126,8 +126,8 @@ public final class NodeApi {
     return new NodesView.Row(row.path("id").asText(), row.path("state").asText(), incarnation);
   }
 
-  private static ClientRow readClient(JsonNode row) {
-    return new ClientRow(
+  private static ClientJson readClient(JsonNode row) {
+    return new ClientJson(
         row.path("id").asText(),
         row.path("verdict").asText(),
         row.path("home").asText(""),

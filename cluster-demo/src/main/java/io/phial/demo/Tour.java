@@ -1,6 +1,6 @@
 package io.phial.demo;
 
-import static io.phial.demo.ShowClients.JOB;
+import static io.phial.demo.ShopClients.JOB;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -52,7 +52,7 @@ final class Tour {
   /** What a step does. */
   @FunctionalInterface
   interface Body {
-    void run(Step step) throws IOException, InterruptedException;
+    void run(TourStep step) throws IOException, InterruptedException;
   }
 
   /** The clients that get a fault. Two beat over UDP, and two over plain TCP. */
@@ -112,22 +112,22 @@ final class Tour {
     long at = now();
     narrator.say(
         String.format(Locale.ROOT, "[%5.1f s] %s: %s", (at - startMillis) / 1e3, name, what));
-    Step step = new Step(cluster, limit);
+    TourStep step = new TourStep(cluster, limit);
     long position = verdicts.position();
     try {
       body.run(step);
     } catch (IOException | DemoException e) {
       step.failures.add(String.valueOf(e.getMessage()));
     }
-    List<Sighting> wrong = falseDead(position);
-    step.check(wrong.isEmpty(), wrong.size() + " false DEAD verdicts: " + Step.some(wrong));
+    List<ObservedVerdict> wrong = falseDead(position);
+    step.check(wrong.isEmpty(), wrong.size() + " false DEAD verdicts: " + TourStep.some(wrong));
     step.put("seconds", (now() - at) / 1e3);
     failed = !step.failures.isEmpty();
     steps.add(step.toMap(name));
     narrator.tell(step.toText(), step.toMap(name));
   }
 
-  private List<Sighting> falseDead(long position) {
+  private List<ObservedVerdict> falseDead(long position) {
     return verdicts.since(position).stream().filter(cluster.health()::isFalseDead).toList();
   }
 
@@ -154,7 +154,7 @@ final class Tour {
     return ok;
   }
 
-  private void start(Step step, int fleetSize, String seedNode)
+  private void start(TourStep step, int fleetSize, String seedNode)
       throws IOException, InterruptedException {
     cluster.start();
     long at = now();
@@ -177,7 +177,7 @@ final class Tour {
     step.await("the group got no minimum", () -> cluster.node(seedNode).api().expect("tour", 2));
   }
 
-  private void failJob(Step step) throws InterruptedException {
+  private void failJob(TourStep step) throws InterruptedException {
     long at = now();
     NodeApi api = cluster.nodes().get(0).api();
     step.put("client", JOB);
@@ -186,12 +186,12 @@ final class Tour {
     step.awaitVerdict(SURVIVORS, JOB, "DEAD", at);
   }
 
-  private void checkAlerts(Step step) throws InterruptedException {
+  private void checkAlerts(TourStep step) throws InterruptedException {
     step.awaitAlert(JOB, "exit code 1");
     step.awaitAlert("tour/", "below its minimum: 1 of 2");
   }
 
-  private void killClients(Step step) throws InterruptedException {
+  private void killClients(TourStep step) throws InterruptedException {
     DemoClient udp = Objects.requireNonNull(victims).udp();
     DemoClient seed = victims.seed();
     step.put("clients", List.of(udp.id(), seed.id()));
@@ -200,14 +200,14 @@ final class Tour {
     step.awaitVerdict("udp", udp.id(), "DEAD", udpMillis);
   }
 
-  private void hangClient(Step step) throws InterruptedException {
+  private void hangClient(TourStep step) throws InterruptedException {
     DemoClient client = Objects.requireNonNull(victims).hung();
     step.put("client", client.id());
     step.awaitVerdict(SURVIVORS, client.id(), "DEAD", cluster.hang(client));
   }
 
   /** The client counts as healthy throughout, so a DEAD verdict fails the step. */
-  private void pauseClient(Step step) throws InterruptedException {
+  private void pauseClient(TourStep step) throws InterruptedException {
     DemoClient client = Objects.requireNonNull(victims).paused();
     String id = client.id();
     step.put("client", id);
@@ -216,9 +216,9 @@ final class Tour {
     Thread.sleep(PAUSE.toMillis());
     long resumedMillis = cluster.resume(client);
     step.put("pausedMs", resumedMillis - pausedMillis);
-    Predicate<VerdictEvent> isSuspect = Step.is(id, "SUSPECT", pausedMillis);
+    Predicate<VerdictEvent> isSuspect = TourStep.is(id, "SUSPECT", pausedMillis);
     var suspicion =
-        verdicts.await(s -> isSuspect.test(s.event()), Duration.ZERO).map(Sighting::event);
+        verdicts.await(s -> isSuspect.test(s.event()), Duration.ZERO).map(ObservedVerdict::event);
     suspicion.ifPresent(event -> step.put("suspectMs", event.atMillis() - pausedMillis));
     suspicion.ifPresent(event -> step.put("suspectReason", event.reason()));
     step.await(id + " did not beat again", () -> beats(id) >= before + 2);
@@ -227,7 +227,7 @@ final class Tour {
 
   private long beats(String id) throws InterruptedException {
     for (DemoNode observer : cluster.nodesUp()) {
-      Optional<ClientRow> row = observer.api().client(id);
+      Optional<ClientJson> row = observer.api().client(id);
       if (row.isPresent()) {
         return row.get().beats();
       }
@@ -236,9 +236,9 @@ final class Tour {
   }
 
   /** Kills or stops a node, reports how that affected clients, and checks that all recovered. */
-  void breakNode(Step step, DemoNode node, boolean hangs) throws InterruptedException {
+  void breakNode(TourStep step, DemoNode node, boolean hangs) throws InterruptedException {
     incarnationBefore = incarnation(node);
-    Map<String, ClientRow> rows = new HashMap<>();
+    Map<String, ClientJson> rows = new HashMap<>();
     for (DemoNode observer : cluster.nodesUp()) {
       observer.api().clients().ifPresent(rows::putAll);
     }
@@ -267,7 +267,7 @@ final class Tour {
         .count();
   }
 
-  private void restartNode(Step step, DemoNode node) throws IOException, InterruptedException {
+  private void restartNode(TourStep step, DemoNode node) throws IOException, InterruptedException {
     long at = now();
     step.put("node", node.id());
     cluster.restart(node);
@@ -275,7 +275,7 @@ final class Tour {
     awaitAllAlive(step, at);
   }
 
-  void resumeNode(Step step, DemoNode node) throws InterruptedException {
+  void resumeNode(TourStep step, DemoNode node) throws InterruptedException {
     long position = verdicts.position();
     long at = cluster.resume(node);
     String id = node.id();
@@ -292,7 +292,7 @@ final class Tour {
     step.put("accusedByResumed", accused);
   }
 
-  private void heal(Step step) throws InterruptedException {
+  private void heal(TourStep step) throws InterruptedException {
     long at = now();
     awaitAllAlive(step, at);
     // False verdicts from a returning node appear only after its old clients' grace period.
@@ -303,7 +303,7 @@ final class Tour {
     step.put("clientsLost", clientsLost);
   }
 
-  void leaveNode(Step step, DemoNode node) throws InterruptedException {
+  void leaveNode(TourStep step, DemoNode node) throws InterruptedException {
     long at = cluster.leave(node);
     step.put("node", node.id());
     step.awaitVerdict(SURVIVORS, node.id(), "LEFT", at);
@@ -314,7 +314,7 @@ final class Tour {
     clientsLost = step.awaitAlive(spared, at);
   }
 
-  private void awaitAllAlive(Step step, long sinceMillis) throws InterruptedException {
+  private void awaitAllAlive(TourStep step, long sinceMillis) throws InterruptedException {
     int all = cluster.nodes().size();
     step.awaitViews(
         all + " nodes ALIVE and a usable view", v -> v.usable() && v.count("ALIVE") == all);

@@ -21,17 +21,17 @@ public final class VerdictLog {
   /** How many sightings are kept at most. */
   public static final int SIGHTINGS_MAX = 100_000;
 
-  private final List<Sighting> kept = new ArrayList<>();
-  private Predicate<Sighting> filter = sighting -> true;
+  private final List<ObservedVerdict> kept = new ArrayList<>();
+  private Predicate<ObservedVerdict> filter = sighting -> true;
   private long forgotten;
 
   /** Filters future sightings, so a large fleet cannot evict the relevant ones. */
-  public synchronized void keepOnly(Predicate<Sighting> wanted) {
+  public synchronized void keepOnly(Predicate<ObservedVerdict> wanted) {
     filter = wanted;
   }
 
   /** Adds a sighting and wakes waiting threads. */
-  public synchronized void add(Sighting sighting) {
+  public synchronized void add(ObservedVerdict sighting) {
     if (!filter.test(sighting)) {
       return;
     }
@@ -49,19 +49,19 @@ public final class VerdictLog {
   }
 
   /** Returns a copy of the retained sightings from this position on. */
-  public synchronized List<Sighting> since(long position) {
+  public synchronized List<ObservedVerdict> since(long position) {
     int from = (int) Math.min(kept.size(), Math.max(0, position - forgotten));
     return List.copyOf(kept.subList(from, kept.size()));
   }
 
   /** Returns the retained sightings that match. */
-  public List<Sighting> find(Predicate<Sighting> wanted) {
+  public List<ObservedVerdict> find(Predicate<ObservedVerdict> wanted) {
     return since(0).stream().filter(wanted).toList();
   }
 
   /** Waits for a matching sighting, past or future. Returns empty on timeout. */
-  public synchronized Optional<Sighting> await(Predicate<Sighting> wanted, Duration limit)
-      throws InterruptedException {
+  public synchronized Optional<ObservedVerdict> await(
+      Predicate<ObservedVerdict> wanted, Duration limit) throws InterruptedException {
     long startNanos = System.nanoTime();
     for (long next = 0; ; next++) {
       while (next == position()) {
@@ -72,7 +72,7 @@ public final class VerdictLog {
         TimeUnit.NANOSECONDS.timedWait(this, leftNanos);
       }
       next = Math.max(next, forgotten);
-      Sighting sighting = kept.get((int) (next - forgotten));
+      ObservedVerdict sighting = kept.get((int) (next - forgotten));
       if (wanted.test(sighting)) {
         return Optional.of(sighting);
       }
@@ -89,7 +89,7 @@ public final class VerdictLog {
       throws InterruptedException {
     Map<String, VerdictEvent> found = new LinkedHashMap<>();
     Set<String> all = Set.copyOf(observers);
-    Predicate<Sighting> completes =
+    Predicate<ObservedVerdict> completes =
         sighting -> {
           if (all.contains(sighting.observer()) && wanted.test(sighting.event())) {
             found.putIfAbsent(sighting.observer(), sighting.event());

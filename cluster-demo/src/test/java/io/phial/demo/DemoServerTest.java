@@ -16,16 +16,16 @@ class DemoServerTest {
   private static final String KILL = " /demo/fault?kind=KILL&target=n1";
 
   @AutoClose private final DemoCluster cluster = new DemoCluster(ClusterSpec.defaults());
-  @AutoClose private final Network network = new Network(new SplittableRandom(1));
+  @AutoClose private final LossyNetwork network = new LossyNetwork(new SplittableRandom(1));
   @AutoClose private DemoServer server;
-  private Panel panel;
+  private FaultPanel panel;
   private int port;
   private String host;
 
   @BeforeEach
   void listen() throws Exception {
     cluster.open();
-    panel = new Panel(cluster, network, work -> {});
+    panel = new FaultPanel(cluster, network, work -> {});
     server = new DemoServer(panel);
     port = server.listen(null);
     host = "Host: localhost:" + port;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class GossipRelayTest {
   private final Faults faults = new Faults();
   @AutoClose private final DemoCluster cluster = new DemoCluster(ClusterSpec.defaults());
-  @AutoClose private final Network network = new Network(new SplittableRandom(1));
+  @AutoClose private final LossyNetwork network = new LossyNetwork(new SplittableRandom(1));
 
   @BeforeEach
   void relay() throws Exception {

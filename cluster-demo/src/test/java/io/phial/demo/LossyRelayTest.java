@@ -23,7 +23,7 @@ class LossyRelayTest {
   @AutoClose
   private final LossyRelay relay =
       LossyRelay.start(
-          Sockets.endpoint(node.getLocalPort()), Link.PERFECT, new SplittableRandom(1));
+          Sockets.endpoint(node.getLocalPort()), LinkConditions.PERFECT, new SplittableRandom(1));
 
   LossyRelayTest() throws IOException {}
 
@@ -50,17 +50,17 @@ class LossyRelayTest {
   @Test
   void shouldCutEachDirectionAndMendTheLink() throws Exception {
     int port = echo(client, 1);
-    relay.link(Link.CUT_OFF);
+    relay.link(LinkConditions.CUT_OFF);
     Sockets.send(client, relay.endpoint().port(), (byte) 2);
     Sockets.send(node, port, (byte) 3);
     assertThat(Poll.until(Sockets.LIMIT, () -> relay.network.lost.get() == 2)).isTrue();
-    relay.link(Link.PERFECT);
+    relay.link(LinkConditions.PERFECT);
     echo(client, 4);
   }
 
   @Test
   void shouldDelayAndDeliverAllInTheEnd() throws IOException {
-    relay.link(new Link(0, Duration.ofMillis(50)));
+    relay.link(new LinkConditions(0, Duration.ofMillis(50)));
     List<Byte> arrived = new ArrayList<>();
     for (byte i = 0; i < 40; i++) {
       Sockets.send(client, relay.endpoint().port(), i);

@@ -31,7 +31,7 @@ class NodeApiTest {
 
     assertThat(api.nodes())
         .contains(new NodesView(false, List.of(new NodesView.Row("n1", "DEAD", 3))));
-    assertThat(api.client("tcp:127.0.0.1:4711")).map(ClientRow::beats).contains(7L);
+    assertThat(api.client("tcp:127.0.0.1:4711")).map(ClientJson::beats).contains(7L);
     assertThat(api.client("stranger")).isEmpty();
   }
 

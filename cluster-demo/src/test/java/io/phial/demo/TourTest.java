@@ -43,7 +43,7 @@ class TourTest {
 
   private void say(String observer, String id, String verdict, long atMillis) {
     var event = new VerdictEvent(atMillis, NODE, id, "ALIVE", verdict, "why", observer);
-    cluster.verdicts().add(Sighting.now(observer, event));
+    cluster.verdicts().add(ObservedVerdict.now(observer, event));
   }
 
   /** Runs this step and an empty one. Returns all output. */

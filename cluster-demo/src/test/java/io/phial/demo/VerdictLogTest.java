@@ -12,8 +12,9 @@ import org.junit.jupiter.api.Timeout;
 class VerdictLogTest {
   private final VerdictLog log = new VerdictLog();
 
-  private static Sighting sighting(String observer, long at) {
-    return new Sighting(observer, new VerdictEvent(at, "node", "n3", "", "DEAD", "", ""), at);
+  private static ObservedVerdict sighting(String observer, long at) {
+    return new ObservedVerdict(
+        observer, new VerdictEvent(at, "node", "n3", "", "DEAD", "", ""), at);
   }
 
   @Test

@@ -29,7 +29,7 @@ public final class Member {
   private static final long POLL_MILLIS = 50;
   private static final List<String> MERGE_ERRORS = List.of("sh", "-c", "exec \"$@\" 2>&1", "sh");
   private static final int HTTP_MILLIS = 2_000;
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final Cluster cluster;
   private final String name;
@@ -168,7 +168,7 @@ public final class Member {
             processes().stream()
                 .filter(each -> each.children().findAny().isEmpty())
                 .allMatch(WallClock::isLoadedBy);
-    if (!Poll.until(PATIENCE, isLoaded)) {
+    if (!Poll.until(TIMEOUT, isLoaded)) {
       throw new IllegalStateException(
           name + " has not loaded libfaketime; its program must link glibc dynamically");
     }
@@ -386,7 +386,7 @@ public final class Member {
       Poll.until(grace, () -> all.stream().noneMatch(ProcessHandle::isAlive));
       all.forEach(ProcessHandle::destroyForcibly);
       // Docker's client exits when the engine is ready to start the container again.
-      child.end(container == null ? Duration.ZERO : PATIENCE);
+      child.end(container == null ? Duration.ZERO : TIMEOUT);
       cluster.timeline().forget(this);
     }
   }

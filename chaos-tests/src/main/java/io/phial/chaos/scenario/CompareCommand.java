@@ -1,6 +1,6 @@
 package io.phial.chaos.scenario;
 
-import io.phial.chaos.prove.TextTable;
+import io.phial.chaos.claims.runner.TextTable;
 import io.phial.chaos.scenario.Scenario.Kind;
 import io.phial.chaos.scenario.Scenario.Step;
 import io.phial.demo.JavaCommand;
@@ -99,7 +99,7 @@ public final class CompareCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     CommandLine line = Objects.requireNonNull(spec).commandLine();
     List<Scenario> scenarios = new ArrayList<>();
-    Map<String, Program> programs;
+    Map<String, DetectorUnderTest> programs;
     try {
       for (String name : names) {
         scenarios.add(nodesOnly(ScenarioFile.read(name)));
@@ -141,13 +141,13 @@ public final class CompareCommand implements Callable<Integer> {
         "", all.cluster(), List.of(), all.warmUp(), all.duration(), steps, Map.of());
   }
 
-  private Map<String, Program> programs(Scenario scenario)
+  private Map<String, DetectorUnderTest> programs(Scenario scenario)
       throws IOException, InterruptedException {
-    Map<String, Program> all = new LinkedHashMap<>();
-    all.put("phial", new Program.Phial("", scenario.cluster().zones()));
+    Map<String, DetectorUnderTest> all = new LinkedHashMap<>();
+    all.put("phial", new DetectorUnderTest.Phial("", scenario.cluster().zones()));
     all.put(
         "phial-membership",
-        new Program.Adapter(
+        new DetectorUnderTest.Adapter(
             JavaCommand.likeNode(
                 Path.of(System.getProperty("java.home")),
                 List.of(),
@@ -166,12 +166,14 @@ public final class CompareCommand implements Callable<Integer> {
               "-jar",
               jar.toString(),
               kind);
-      all.put(kind, new Program.Adapter(command));
+      all.put(kind, new DetectorUnderTest.Adapter(command));
     }
-    all.put("serf", new Program.Adapter(List.of("sh", "-c", SERF, "sh")));
+    all.put("serf", new DetectorUnderTest.Adapter(List.of("sh", "-c", SERF, "sh")));
     adapters.forEach(
         (key, command) ->
-            all.put(key, new Program.Adapter(List.of("sh", "-c", command + " \"$@\"", "sh"))));
+            all.put(
+                key,
+                new DetectorUnderTest.Adapter(List.of("sh", "-c", command + " \"$@\"", "sh"))));
     if (!all.keySet().containsAll(only)) {
       throw new IllegalArgumentException("--only must be among " + all.keySet() + ", was " + only);
     }

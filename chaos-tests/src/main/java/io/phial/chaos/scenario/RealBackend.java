@@ -2,7 +2,7 @@ package io.phial.chaos.scenario;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.phial.Endpoint;
-import io.phial.chaos.bench.BenchLauncher;
+import io.phial.chaos.load.BenchLauncher;
 import io.phial.chaos.scenario.Scenario.Clients;
 import io.phial.chaos.scenario.Scenario.Kind;
 import io.phial.chaos.scenario.Scenario.Step;
@@ -24,13 +24,13 @@ public final class RealBackend implements Backend, AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final Scenario scenario;
-  private final Program program;
+  private final DetectorUnderTest program;
   private final Path logs = Files.createTempDirectory("phial-chaos-");
   private final Cluster cluster;
   private final long startNanos = System.nanoTime();
   private @Nullable Playback log;
 
-  RealBackend(Scenario scenario, Program program, Isolation isolation)
+  RealBackend(Scenario scenario, DetectorUnderTest program, Isolation isolation)
       throws IOException, InterruptedException {
     this.scenario = scenario;
     this.program = program;
@@ -48,7 +48,7 @@ public final class RealBackend implements Backend, AutoCloseable {
         List.of(Kind.PARTITION, Kind.BLOCK, Kind.LOSS, Kind.DELAY, Kind.HANG_HAZELCAST).stream()
             .anyMatch(scenario::has);
     Isolation processes = needsNetwork ? Isolation.NAMESPACES : Isolation.PROCESSES;
-    Program phial = new Program.Phial(image, scenario.cluster().zones());
+    DetectorUnderTest phial = new DetectorUnderTest.Phial(image, scenario.cluster().zones());
     return new RealBackend(scenario, phial, image.isEmpty() ? processes : Isolation.CONTAINERS);
   }
 

@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.github.dockerjava.api.DockerClient;
 import io.phial.client.Phial;
-import io.phial.demo.Sighting;
+import io.phial.demo.ObservedVerdict;
 import io.phial.demo.VerdictEvent;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -258,7 +258,7 @@ class ContainerChaosTest {
 
   private Stream<VerdictEvent> verdicts(String verdict) {
     return pods.verdicts(faultMillis).stream()
-        .map(Sighting::event)
+        .map(ObservedVerdict::event)
         .filter(e -> e.to().equals(verdict));
   }
 

@@ -8,7 +8,7 @@ import com.github.dockerjava.api.model.Network.Ipam;
 import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.client.Phial;
-import io.phial.demo.Sighting;
+import io.phial.demo.ObservedVerdict;
 import io.phial.demo.VerdictEvent;
 import java.io.IOException;
 import java.io.InputStream;
@@ -262,15 +262,15 @@ final class PodCluster implements AutoCloseable {
   }
 
   /** Returns the verdicts from this time on. Unlike an event stream, logs survive a restart. */
-  List<Sighting> verdicts(long sinceMillis) {
-    List<Sighting> all = new ArrayList<>();
+  List<ObservedVerdict> verdicts(long sinceMillis) {
+    List<ObservedVerdict> all = new ArrayList<>();
     for (int i : NODES) {
       node(i)
           .getLogs()
           .lines()
           .flatMap(line -> VerdictEvent.parse(line).stream())
           .filter(event -> event.atMillis() >= sinceMillis)
-          .forEach(event -> all.add(Sighting.now("phial-" + i, event)));
+          .forEach(event -> all.add(ObservedVerdict.now("phial-" + i, event)));
     }
     return all;
   }

@@ -2,7 +2,7 @@ package io.phial.chaos.page;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.chaos.bench.BenchLauncher;
+import io.phial.chaos.load.BenchLauncher;
 import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoCluster;
 import io.phial.harness.Poll;

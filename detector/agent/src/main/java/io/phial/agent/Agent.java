@@ -34,7 +34,7 @@ final class Agent implements AutoCloseable {
   private static final long STUCK_NANOS = 60_000_000_000L;
   private static final int GROUPS_MAX = 16;
   private static final int PEERS_MAX = 1_000;
-  private static final int PUSH_PATIENCE = 3;
+  private static final int PUSH_TIMEOUT_INTERVALS = 3;
 
   /**
    * A machine's DEAD only starts the probes, so it may be wrong but must not be late. Phi would
@@ -52,16 +52,16 @@ final class Agent implements AutoCloseable {
   private final RegistrationFailureLog unregistered;
   private final LivenessReporter reporter;
   private final FailedCheckReporter failures;
-  private final @Nullable Ejection ejection;
+  private final @Nullable EjectionLease ejection;
   private final PhialWatcher peers;
-  private final OwnState own;
+  private final OwnVerdictCache own;
   private final EmbeddedHttpServer api;
-  private final @Nullable StatusPort health;
+  private final @Nullable StatusHttpServer health;
   private final ScheduledThreadPoolExecutor watcher = loop("phial-agent-watch");
   private final ScheduledThreadPoolExecutor poller = loop("phial-agent-peers");
   private final ScheduledThreadPoolExecutor teller = loop("phial-agent-failures");
   private final ScheduledThreadPoolExecutor asker = loop("phial-agent-ejection");
-  private final ScheduledThreadPoolExecutor beater = loop("phial-agent-beats");
+  private final ScheduledThreadPoolExecutor protocol = loop("phial-agent-beats");
   private final List<Future<?>> tasks = new ArrayList<>();
   private volatile long turnNanos = System.nanoTime();
   private long nextLookNanos = System.nanoTime();
@@ -76,11 +76,11 @@ final class Agent implements AutoCloseable {
     this.unregistered = new RegistrationFailureLog(log, System.nanoTime());
     PushWatch push =
         config.httpPort() == 0 && config.tcpPort() == 0 && config.process().isEmpty()
-            ? new PushWatch(System::nanoTime, PUSH_PATIENCE * config.interval().toNanos())
+            ? new PushWatch(System::nanoTime, PUSH_TIMEOUT_INTERVALS * config.interval().toNanos())
             : null;
-    Ejection ejector =
+    EjectionLease ejector =
         config.ejects()
-            ? new Ejection(
+            ? new EjectionLease(
                 config.failures(),
                 config.probe().delay(),
                 new EjectionRequests(config),
@@ -107,11 +107,11 @@ final class Agent implements AutoCloseable {
         config
             .credentials()
             .applyTo(PhialWatcher.builder())
-            .ageMax(OwnState.FRESH)
+            .ageMax(OwnVerdictCache.FRESH)
             .groupsMax(GROUPS_MAX)
             .clientsMax(PEERS_MAX)
             .connect(config.nodes().stream().map(NodeAddress::api).toList());
-    this.own = new OwnState(peers, config);
+    this.own = new OwnVerdictCache(peers, config);
     this.api = new LocalApi(config, reporter, peers, own).bind();
     try {
       this.health = config.healthPort() == 0 ? null : healthPort();
@@ -165,7 +165,7 @@ final class Agent implements AutoCloseable {
         .manual();
   }
 
-  private StatusPort healthPort() throws IOException {
+  private StatusHttpServer healthPort() throws IOException {
     return new HealthServer(reporter, ejection, () -> System.nanoTime() - turnNanos, STUCK_NANOS)
         .bind(config.healthBind(), config.healthPort());
   }
@@ -222,7 +222,7 @@ final class Agent implements AutoCloseable {
     if (config.timeout().compareTo(config.interval()) > 0) {
       reporter.beatApart();
       tasks.add(
-          beater.scheduleWithFixedDelay(
+          protocol.scheduleWithFixedDelay(
               () -> guarded(reporter::beat),
               intervalMillis,
               intervalMillis,
@@ -311,7 +311,7 @@ final class Agent implements AutoCloseable {
     watcher.shutdownNow();
     poller.shutdownNow();
     asker.shutdownNow();
-    beater.shutdownNow();
+    protocol.shutdownNow();
     api.close();
     peers.close();
     if (health != null) {
@@ -323,12 +323,12 @@ final class Agent implements AutoCloseable {
   private static final class SdkSender implements HeartbeatSender, ConnectionStatusListener {
     private final Phial phial;
     private final Consumer<String> results;
-    private final @Nullable Ejection ejection;
+    private final @Nullable EjectionLease ejection;
     private final AgentConfig config;
     private final Log log;
     private long checkedNanos = System.nanoTime();
 
-    SdkSender(AgentConfig config, long incarnation, @Nullable Ejection ejection, Log log) {
+    SdkSender(AgentConfig config, long incarnation, @Nullable EjectionLease ejection, Log log) {
       this.config = config;
       this.ejection = ejection;
       this.log = log;

@@ -1,6 +1,6 @@
 package io.phial.agent;
 
-import io.phial.client.access.AccessProblems;
+import io.phial.client.access.AccessErrorText;
 import io.phial.client.access.NodeApi;
 import io.phial.client.access.NodeList;
 import java.io.IOException;
@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Calls {@code /v1/ejections}, and stays with a node while it answers. Not thread-safe. */
-final class EjectionRequests implements Ejection.Nodes {
+final class EjectionRequests implements EjectionLease.Nodes {
   private static final int READ_MILLIS = 2_000;
   private static final Pattern GRANT = Pattern.compile("\"grantMs\":(\\d{1,5})\\b");
 
@@ -40,7 +40,7 @@ final class EjectionRequests implements Ejection.Nodes {
         node.request("/v1/ejections/" + id + "?state=" + state, READ_MILLIS);
     request.setRequestMethod("PUT");
     if (request.getResponseCode() != 200) {
-      throw new IOException(AccessProblems.describe(request));
+      throw new IOException(AccessErrorText.describe(request));
     }
     try (InputStream body = request.getInputStream()) {
       Matcher grant = GRANT.matcher(new String(body.readNBytes(4_096), StandardCharsets.UTF_8));

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * The JDK's HTTP server on one of the agent's ports. It reads a request on the thread that answers
  * it, so one slow caller could block the port. Each server therefore has its own threads, and
- * {@link Main} bounds the time for a request.
+ * {@link AgentMain} bounds the time for a request.
  */
 final class EmbeddedHttpServer implements AutoCloseable {
   /** The request queue size. When the queue is full, the next request blocks the port. */

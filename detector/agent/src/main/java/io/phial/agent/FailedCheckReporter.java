@@ -29,7 +29,7 @@ final class FailedCheckReporter {
   }
 
   /** Sends a report if it is new or due. */
-  void tell(LivenessReporter.Now now, long nowNanos) {
+  void tell(LivenessReporter.Status now, long nowNanos) {
     FailedCheck check = check(now, nowNanos);
     String news = check == null ? "" : now.lives() + " " + check.state() + " " + check.cause();
     if (check == null
@@ -42,14 +42,14 @@ final class FailedCheckReporter {
   }
 
   /** The agent is about to stop. Only an announced stop excuses a program that is starting. */
-  void cancelStart(LivenessReporter.Now now, long nowNanos) {
+  void cancelStart(LivenessReporter.Status now, long nowNanos) {
     FailedCheck check = check(now, nowNanos);
     if (now.leaving() && check != null && check.state() == State.STARTING) {
       var unused = send.test(new FailedCheck(State.CANCELLED, 0, "stopped while starting"));
     }
   }
 
-  private @Nullable FailedCheck check(LivenessReporter.Now now, long nowNanos) {
+  private @Nullable FailedCheck check(LivenessReporter.Status now, long nowNanos) {
     int waitMillis = (int) Math.max(0, (limitNanos - nowNanos) / 1_000_000);
     return switch (now.phase()) {
       case BEATING, FAILING, LEFT -> null;

@@ -1,6 +1,6 @@
 package io.phial.agent;
 
-import io.phial.agent.StatusPort.Answer;
+import io.phial.agent.StatusHttpServer.Answer;
 import io.phial.client.ConnectionStatus;
 import java.io.IOException;
 import java.util.HashMap;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class HealthServer {
   private final LivenessReporter reporter;
-  private final @Nullable Ejection ejection;
+  private final @Nullable EjectionLease ejection;
   private final LongSupplier sinceTurnNanos;
   private final long stuckNanos;
 
@@ -27,7 +27,7 @@ final class HealthServer {
    */
   HealthServer(
       LivenessReporter reporter,
-      @Nullable Ejection ejection,
+      @Nullable EjectionLease ejection,
       LongSupplier sinceTurnNanos,
       long stuckNanos) {
     this.ejection = ejection;
@@ -37,17 +37,17 @@ final class HealthServer {
   }
 
   /** Binds the port. The caller starts and closes the server. */
-  StatusPort bind(String address, int port) throws IOException {
+  StatusHttpServer bind(String address, int port) throws IOException {
     Map<String, Supplier<Answer>> paths =
         new HashMap<>(Map.of("/livez", this::live, "/metrics", this::metrics));
-    Ejection own = ejection;
+    EjectionLease own = ejection;
     if (own != null) {
       paths.put("/readyz", () -> ready(own));
     }
-    return new StatusPort(address, port, paths);
+    return new StatusHttpServer(address, port, paths);
   }
 
-  private Answer ready(Ejection own) {
+  private Answer ready(EjectionLease own) {
     return (reporter.hasStarted() && !own.isDelayed())
         ? new Answer(own.isEjected() ? 503 : 200, own.note() + "\n")
         : new Answer(503, "not started\n");
@@ -59,7 +59,7 @@ final class HealthServer {
   }
 
   private Answer metrics() {
-    LivenessReporter.Now now = reporter.now();
+    LivenessReporter.Status now = reporter.now();
     HeartbeatSender sender = now.sender();
     ConnectionStatus status = sender == null ? null : sender.status();
     StringBuilder text = new StringBuilder();

@@ -13,16 +13,16 @@ interface HeartbeatSender {
 
   /**
    * Reports a clean exit, with a reason that may be empty, and stops. May block for {@link
-   * ProtocolTimes#STATEMENT_NANOS}.
+   * ProtocolTimes#DURABLE_REPORT_NANOS}.
    */
   void left(String how);
 
-  /** Reports a crash and stops. May block for {@link ProtocolTimes#STATEMENT_NANOS}. */
+  /** Reports a crash and stops. May block for {@link ProtocolTimes#DURABLE_REPORT_NANOS}. */
   void gone(String how);
 
   /**
    * Announces that another agent will take over, and stops. May block for {@link
-   * ProtocolTimes#STATEMENT_NANOS}.
+   * ProtocolTimes#DURABLE_REPORT_NANOS}.
    */
   void handedOver();
 

@@ -95,12 +95,13 @@ final class LivenessReporter {
    * @param lives the number of starts observed
    * @param sender the current sender; null between incarnations
    */
-  record Now(
+  record Status(
       Phase phase, String detail, boolean leaving, long lives, @Nullable HeartbeatSender sender) {}
 
   /** Takes no lock, so that health probes do not wait for a final message. */
-  Now now() {
-    return new Now(phase, detail, leaving || ending || isPodEnding.getAsBoolean(), lives, sender);
+  Status now() {
+    return new Status(
+        phase, detail, leaving || ending || isPodEnding.getAsBoolean(), lives, sender);
   }
 
   /**

@@ -33,13 +33,14 @@ final class LocalApi {
   private final AgentConfig config;
   private final LivenessReporter reporter;
   private final PhialWatcher watcher;
-  private final OwnState own;
+  private final OwnVerdictCache own;
   private final Semaphore streams = new Semaphore(STREAMS_MAX);
 
   /** An HTTP response. */
   private record Answer(int status, String json) {}
 
-  LocalApi(AgentConfig config, LivenessReporter reporter, PhialWatcher watcher, OwnState own) {
+  LocalApi(
+      AgentConfig config, LivenessReporter reporter, PhialWatcher watcher, OwnVerdictCache own) {
     this.config = config;
     this.reporter = reporter;
     this.watcher = watcher;
@@ -81,7 +82,7 @@ final class LocalApi {
 
   /** Returns null if the response was a stream, which has ended. */
   private @Nullable Answer answer(HttpExchange exchange) throws IOException {
-    String foreign = LocalCallers.problem(exchange.getRequestHeaders());
+    String foreign = LocalApiGuard.problem(exchange.getRequestHeaders());
     if (foreign != null) {
       return error(403, foreign);
     }
@@ -159,7 +160,7 @@ final class LocalApi {
 
   private Answer self() {
     GroupState known = own.lastOfSelf();
-    LivenessReporter.Now now = reporter.now();
+    LivenessReporter.Status now = reporter.now();
     HeartbeatSender sender = now.sender();
     ConnectionStatus status = sender == null ? null : sender.status();
     WatchedClient verdict = known == null ? null : known.find(config.id()).orElse(null);
@@ -203,7 +204,7 @@ final class LocalApi {
       return error(503, "too many open streams (limit " + STREAMS_MAX + ")");
     }
     try {
-      new ChangeStream(watcher, group).serve(exchange);
+      new PeerEventStream(watcher, group).serve(exchange);
       return null;
     } finally {
       streams.release();

@@ -112,7 +112,7 @@ final class PortWatch implements ProgramWatch {
   }
 
   private static Socket newSocket(boolean isTls) throws IOException {
-    return isTls ? AnyCertificate.newSocket() : new Socket(Proxy.NO_PROXY);
+    return isTls ? TrustAllManager.newSocket() : new Socket(Proxy.NO_PROXY);
   }
 
   private InetSocketAddress address(int number) {

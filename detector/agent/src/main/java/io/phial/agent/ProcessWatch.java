@@ -30,7 +30,7 @@ final class ProcessWatch implements ProgramWatch {
   private final Path proc;
   private final String name;
   private final long ownPid;
-  private @Nullable Seen seen;
+  private @Nullable ProcessInfo seen;
   private long seenNanos;
 
   /** The open stat file of {@link #seen}. It fails after the exit, even if the PID is reused. */
@@ -40,7 +40,7 @@ final class ProcessWatch implements ProgramWatch {
   private final byte[] statStart = new byte[96];
 
   /** A process, identified by PID and start time. A forked one still runs its parent's code. */
-  private record Seen(long pid, long startTicks, String group, boolean forked) {}
+  private record ProcessInfo(long pid, long startTicks, String group, boolean forked) {}
 
   /**
    * Creates the watch.
@@ -90,7 +90,7 @@ final class ProcessWatch implements ProgramWatch {
     }
   }
 
-  private void follow(@Nullable Seen next) {
+  private void follow(@Nullable ProcessInfo next) {
     seen = next;
     try {
       if (statFile != null) {
@@ -107,18 +107,18 @@ final class ProcessWatch implements ProgramWatch {
   }
 
   private WatchResult check() {
-    Seen known = seen;
+    ProcessInfo known = seen;
     return known == null ? WatchResult.absent("no process " + name) : judge(known);
   }
 
-  private WatchResult judge(Seen known) {
+  private WatchResult judge(ProcessInfo known) {
     List<String> stat = stat(known.pid);
     boolean same =
         stat.size() > START_TIME
             && stat.get(START_TIME).equals(Long.toString(known.startTicks))
             && !"ZX".contains(stat.get(STATE));
     if (!same) {
-      Seen next = successorOf(known);
+      ProcessInfo next = successorOf(known);
       follow(next);
       return next == null
           ? WatchResult.gone("process " + known.pid + " (" + name + ") is gone")
@@ -133,7 +133,7 @@ final class ProcessWatch implements ProgramWatch {
 
   // Two kinds of process must not hide a crash: one that a supervisor started after the exit, and a
   // worker that the old process left behind.
-  private @Nullable Seen successorOf(Seen old) {
+  private @Nullable ProcessInfo successorOf(ProcessInfo old) {
     long aliveTicks = uptimeTicks() - (System.nanoTime() - seenNanos) / TICK_NANOS - 1;
     return find(
         next -> next.startTicks < aliveTicks && !(next.forked && next.group.equals(old.group)));
@@ -149,11 +149,11 @@ final class ProcessWatch implements ProgramWatch {
     }
   }
 
-  private @Nullable Seen find(Predicate<Seen> eligible) {
-    Seen oldest = null;
+  private @Nullable ProcessInfo find(Predicate<ProcessInfo> eligible) {
+    ProcessInfo oldest = null;
     try (DirectoryStream<Path> entries = Files.newDirectoryStream(proc, "[0-9]*")) {
       for (Path entry : entries) {
-        Seen candidate = candidate(Long.parseLong(entry.getFileName().toString()));
+        ProcessInfo candidate = candidate(Long.parseLong(entry.getFileName().toString()));
         if (candidate != null
             && eligible.test(candidate)
             && (oldest == null || candidate.startTicks < oldest.startTicks)) {
@@ -167,7 +167,7 @@ final class ProcessWatch implements ProgramWatch {
     return oldest;
   }
 
-  private @Nullable Seen candidate(long pid) {
+  private @Nullable ProcessInfo candidate(long pid) {
     if (pid == ownPid || !isNamed(pid)) {
       return null;
     }
@@ -176,7 +176,7 @@ final class ProcessWatch implements ProgramWatch {
       return null;
     }
     boolean forked = (Long.parseLong(stat.get(FLAGS)) & PF_FORKNOEXEC) != 0;
-    return new Seen(pid, Long.parseLong(stat.get(START_TIME)), stat.get(GROUP), forked);
+    return new ProcessInfo(pid, Long.parseLong(stat.get(START_TIME)), stat.get(GROUP), forked);
   }
 
   private boolean isNamed(long pid) {

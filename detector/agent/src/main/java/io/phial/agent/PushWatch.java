@@ -9,18 +9,18 @@ import java.util.function.LongSupplier;
  */
 final class PushWatch implements ProgramWatch {
   private final LongSupplier clock;
-  private final long patienceNanos;
+  private final long timeoutNanos;
   private boolean pushed;
   private long pushedNanos;
 
   /**
    * Creates the watch.
    *
-   * @param patienceNanos the time without a push after which the program counts as silent
+   * @param timeoutNanos the time without a push after which the program counts as silent
    */
-  PushWatch(LongSupplier clock, long patienceNanos) {
+  PushWatch(LongSupplier clock, long timeoutNanos) {
     this.clock = clock;
-    this.patienceNanos = patienceNanos;
+    this.timeoutNanos = timeoutNanos;
   }
 
   synchronized void onPush() {
@@ -35,8 +35,8 @@ final class PushWatch implements ProgramWatch {
     }
     long silence = clock.getAsLong() - pushedNanos;
     // The text of a failure must not change with time, because each change is logged.
-    return silence < patienceNanos
+    return silence < timeoutNanos
         ? WatchResult.alive("last beat pushed " + DurationText.rounded(silence) + " ago", 0)
-        : WatchResult.silent("no beat was pushed for over " + DurationText.rounded(patienceNanos));
+        : WatchResult.silent("no beat was pushed for over " + DurationText.rounded(timeoutNanos));
   }
 }

@@ -1,7 +1,7 @@
 package io.phial.agent;
 
 import io.phial.client.ConnectionStatus;
-import io.phial.client.access.AccessProblems;
+import io.phial.client.access.AccessErrorText;
 
 /** Logs each new reason why the agent is not registered, at most once in {@link #PAUSE_NANOS}. */
 final class RegistrationFailureLog {
@@ -27,7 +27,7 @@ final class RegistrationFailureLog {
     if (isNews && nowNanos - toldNanos >= PAUSE_NANOS) {
       told = problem;
       toldNanos = nowNanos;
-      log.line("not registered", "problem", AccessProblems.withAdvice(problem));
+      log.line("not registered", "problem", AccessErrorText.withAdvice(problem));
     }
   }
 }

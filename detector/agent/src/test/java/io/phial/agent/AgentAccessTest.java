@@ -20,7 +20,7 @@ class AgentAccessTest {
   void shouldServeOnlyLocalPrograms(String name, String value, boolean isServed) {
     Headers request = new Headers();
     request.add(name, value);
-    assertThat(LocalCallers.problem(request) == null).isEqualTo(isServed);
+    assertThat(LocalApiGuard.problem(request) == null).isEqualTo(isServed);
   }
 
   @Test

@@ -126,7 +126,7 @@ class AgentConfigTest {
   @Test
   void shouldListEverySettingInItsHelp() {
     for (AgentOption option : AgentOption.values()) {
-      assertThat(Main.help()).contains(option.flag() + "  (" + option.environmentName());
+      assertThat(AgentMain.help()).contains(option.flag() + "  (" + option.environmentName());
     }
   }
 

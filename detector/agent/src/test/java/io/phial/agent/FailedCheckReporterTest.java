@@ -2,8 +2,8 @@ package io.phial.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.agent.LivenessReporter.Now;
 import io.phial.agent.LivenessReporter.Phase;
+import io.phial.agent.LivenessReporter.Status;
 import io.phial.protocol.ProtocolTimes;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,8 +17,8 @@ class FailedCheckReporterTest {
   private final FailedCheckReporter reporter =
       new FailedCheckReporter(check -> sent.add(check.encode()) && isReachable, 5 * SECOND);
 
-  private static Now now(Phase phase, String detail) {
-    return new Now(phase, detail, false, 0, null);
+  private static Status now(Phase phase, String detail) {
+    return new Status(phase, detail, false, 0, null);
   }
 
   @Test
@@ -50,7 +50,7 @@ class FailedCheckReporterTest {
 
   @Test
   void shouldCancelOnlyAStartWhoseEndWasAnnouncedInTime() {
-    Now announced = new Now(Phase.WAITING, "404", true, 0, null);
+    Status announced = new Status(Phase.WAITING, "404", true, 0, null);
     reporter.cancelStart(now(Phase.WAITING, "404"), 0);
     reporter.cancelStart(announced, 5 * SECOND);
     assertThat(sent).isEmpty();

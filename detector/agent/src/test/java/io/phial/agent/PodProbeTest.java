@@ -89,7 +89,8 @@ class PodProbeTest {
   void shouldAnswerAProbeBesideHundredsOfSilentConnections() throws Exception {
     List<Socket> silent = new ArrayList<>();
     try (var port =
-        new StatusPort("127.0.0.1", 0, Map.of("/readyz", () -> new StatusPort.Answer(200, "ok")))) {
+        new StatusHttpServer(
+            "127.0.0.1", 0, Map.of("/readyz", () -> new StatusHttpServer.Answer(200, "ok")))) {
       port.start();
       for (int i = 0; i < 600; i++) {
         silent.add(new Socket(InetAddress.getLoopbackAddress(), port.port()));

@@ -96,7 +96,7 @@ class SidecarTest {
       var log = new RegistrationFailureLog(new Log(System.err), 0);
       var told =
           CompletableFuture.runAsync(
-              () -> IdleFallback.report(refused.problems().get(0), refused.rest(), log));
+              () -> MisconfiguredAgent.report(refused.problems().get(0), refused.rest(), log));
       try (Socket agent = node.accept()) {
         assertThat(
                 new BufferedReader(new InputStreamReader(agent.getInputStream(), US_ASCII))

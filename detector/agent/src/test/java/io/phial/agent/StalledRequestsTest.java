@@ -43,7 +43,8 @@ class StalledRequestsTest {
     int health = freePort();
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     String classes = System.getProperty("java.class.path");
-    List<String> command = new ArrayList<>(List.of(java, "-cp", classes, Main.class.getName()));
+    List<String> command =
+        new ArrayList<>(List.of(java, "-cp", classes, AgentMain.class.getName()));
     command.addAll(List.of("--nodes=127.0.0.1:1", "--group=g", "--name=a"));
     command.addAll(List.of("--port=" + api, "--health-port=" + health));
     Process agent =

@@ -21,7 +21,7 @@ class TokenCommandEnvironmentTest {
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-cp",
             System.getProperty("java.class.path"),
-            Main.class.getName(),
+            AgentMain.class.getName(),
             "--nodes=127.0.0.1:1:1",
             "--name=a",
             "--port=0",

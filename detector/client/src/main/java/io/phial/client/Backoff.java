@@ -1,6 +1,6 @@
 package io.phial.client;
 
-import io.phial.client.access.AccessProblems;
+import io.phial.client.access.AccessErrorText;
 import java.util.random.RandomGenerator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -62,11 +62,11 @@ final class Backoff {
 
   /** Parses the retry delay from an error line. Returns 0 if the line has none. */
   static long askedNanos(String refusal) {
-    if (AccessProblems.isRefusal(refusal)) {
+    if (AccessErrorText.isRefusal(refusal)) {
       return REFUSED_NANOS;
     }
     Matcher asked = ASKED.matcher(refusal);
     long nanos = asked.find() ? Long.parseLong(asked.group(1)) * 1_000_000 : 0;
-    return Math.min(nanos, BeaterOptions.RETRY_AFTER_NANOS_MAX);
+    return Math.min(nanos, ProtocolOptions.RETRY_AFTER_NANOS_MAX);
   }
 }

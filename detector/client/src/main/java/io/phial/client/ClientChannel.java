@@ -16,14 +16,14 @@ abstract class ClientChannel {
   private long timerNanos;
   private boolean timed;
 
-  ClientChannel(BeatLoop loop, BeaterOptions options, ConnectionStatusListener listener) {
+  ClientChannel(BeatLoop loop, ProtocolOptions options, ConnectionStatusListener listener) {
     this.loop = loop;
     this.status =
         new ConnectionStatusTracker(options.nodes(), listener).status(options.intervalNanos());
   }
 
   /** The state machine. */
-  abstract Beater beater();
+  abstract ClientProtocol protocol();
 
   /** Opens any sockets needed and starts the state machine. */
   abstract void open(long nowNanos);
@@ -40,7 +40,7 @@ abstract class ClientChannel {
 
   ConnectionStatus status() {
     // A listener runs before the status is published.
-    return loop.isLoopThread() ? beater().status() : status;
+    return loop.isLoopThread() ? protocol().status() : status;
   }
 
   /** Waits until the published status is registered. Returns false on timeout or when closed. */
@@ -89,7 +89,7 @@ abstract class ClientChannel {
 
   final void wake(long nowNanos) {
     timed = false;
-    guarded(() -> beater().onWake(nowNanos));
+    guarded(() -> protocol().onWake(nowNanos));
   }
 
   /** Runs an input on the loop, through {@link #guarded}. Any thread may call this. */
@@ -119,12 +119,12 @@ abstract class ClientChannel {
       // Continue after any failure, or the client would never be scheduled again.
       BeatLoop.report(e);
     }
-    publish(beater().status());
-    if (beater().isDone()) {
+    publish(protocol().status());
+    if (protocol().isDone()) {
       abandon();
       return;
     }
-    long wakeAt = beater().wakeAtNanos();
+    long wakeAt = protocol().wakeAtNanos();
     // Keep an earlier timer. It is rescheduled when it fires.
     if (!timed || wakeAt - timerNanos < 0) {
       loop.wakeAt(this, wakeAt);

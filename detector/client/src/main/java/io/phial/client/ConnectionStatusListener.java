@@ -40,8 +40,8 @@ public interface ConnectionStatusListener {
   /**
    * The client gave up a statement that the cluster did not confirm. It may still take effect.
    *
-   * @param statement "goodbye", "failure", "unhealthy", "quiet", "handover", "run start" or "run
-   *     end"
+   * @param durableReport "goodbye", "failure", "unhealthy", "quiet", "handover", "run start" or
+   *     "run end"
    */
-  default void onUnconfirmed(String statement, String reason) {}
+  default void onUnconfirmed(String durableReport, String reason) {}
 }

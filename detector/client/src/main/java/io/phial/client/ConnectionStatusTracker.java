@@ -125,8 +125,8 @@ final class ConnectionStatusTracker {
     return problem.isEmpty() ? "no answer from " + endpoint() : problem;
   }
 
-  void unconfirmed(String statement, String why) {
-    listener.onUnconfirmed(statement, why);
+  void unconfirmed(String durableReport, String why) {
+    listener.onUnconfirmed(durableReport, why);
   }
 
   void unregistered() {

@@ -18,7 +18,7 @@ final class ConnectionTimeouts {
   private static final long SEGMENT_REPEATED_NANOS = 200_000_000L;
 
   // A node that hangs and one that waits for a takeover look alike. So five attempts must fit.
-  private static final long STATEMENT_NANOS = ProtocolTimes.STATEMENT_NANOS / 5;
+  private static final long DURABLE_REPORT_NANOS = ProtocolTimes.DURABLE_REPORT_NANOS / 5;
 
   private final RoundTripEstimator roundTrip = new RoundTripEstimator();
   private final boolean hasOneAddress;
@@ -45,11 +45,11 @@ final class ConnectionTimeouts {
     askedNanos = nowNanos;
     connecting = true;
     if (retriesQuickly(failed)) {
-      return Math.max(QUICK_NANOS_MIN + failed * QUICK_STEP_NANOS, roundTrip.patienceNanos());
+      return Math.max(QUICK_NANOS_MIN + failed * QUICK_STEP_NANOS, roundTrip.timeoutNanos());
     }
     return failed > nodes
-        ? RoundTripEstimator.PATIENCE_NANOS_MAX
-        : Math.max(CONNECT_NANOS_MIN, roundTrip.patienceNanos());
+        ? RoundTripEstimator.TIMEOUT_NANOS_MAX
+        : Math.max(CONNECT_NANOS_MIN, roundTrip.timeoutNanos());
   }
 
   /** Only the first call of an attempt counts, because a handshake is more than a round trip. */
@@ -64,7 +64,7 @@ final class ConnectionTimeouts {
   /** Records that the socket has connected, and returns the timeout for the handshake. */
   long handshakeNanos(long nowNanos) {
     connected(nowNanos);
-    return RoundTripEstimator.PATIENCE_NANOS_MAX;
+    return RoundTripEstimator.TIMEOUT_NANOS_MAX;
   }
 
   void answered(long roundTripNanos) {
@@ -73,12 +73,12 @@ final class ConnectionTimeouts {
 
   /** Returns the ack timeout: {@code usualNanos}, or more on a slow network. */
   long answerNanos(long usualNanos) {
-    return Math.max(usualNanos, roundTrip.patienceNanos() + SEGMENT_REPEATED_NANOS);
+    return Math.max(usualNanos, roundTrip.timeoutNanos() + SEGMENT_REPEATED_NANOS);
   }
 
   /** How long a statement may wait for its confirmation at one node. */
-  long statementNanos() {
-    return answerNanos(STATEMENT_NANOS);
+  long durableReportNanos() {
+    return answerNanos(DURABLE_REPORT_NANOS);
   }
 
   /** How long a beat may wait for its answer before its connection counts as broken. */

@@ -30,7 +30,7 @@ public final class DrivenClient {
   /** Pass this to {@link #receive} when the source address does not identify a node. */
   public static final int ANY_NODE = -1;
 
-  private final UdpBeater beater;
+  private final UdpProtocol protocol;
 
   /** Sends a client's datagrams. */
   @FunctionalInterface
@@ -67,16 +67,16 @@ public final class DrivenClient {
   }
 
   DrivenClient(
-      BeaterOptions options,
+      ProtocolOptions options,
       ConnectionStatusListener listener,
       RandomGenerator random,
       Network network) {
-    this.beater = new UdpBeater(options, listener, random, network);
+    this.protocol = new UdpProtocol(options, listener, random, network);
   }
 
   /** Starts registration. Call once, before any other method. */
   public void start(long nowNanos) {
-    beater.start(nowNanos);
+    protocol.start(nowNanos);
   }
 
   /**
@@ -86,12 +86,12 @@ public final class DrivenClient {
    * @param length the datagram's length in bytes, starting at index 0
    */
   public void receive(int node, byte[] data, int length, long nowNanos) {
-    beater.onDatagram(node, data, length, nowNanos);
+    protocol.onDatagram(node, data, length, nowNanos);
   }
 
   /** Handles the body of a successful {@link Network#requestSession}. */
   public void onSessionResponse(String json, long nowNanos) {
-    beater.onSessionResponse(json, nowNanos);
+    protocol.onSessionResponse(json, nowNanos);
   }
 
   /**
@@ -100,51 +100,51 @@ public final class DrivenClient {
    * @param retryAfterNanos the least delay if a node refused, or 0 if none answered
    */
   public void onSessionFailure(String reason, long retryAfterNanos, long nowNanos) {
-    beater.onSessionFailure(reason, retryAfterNanos, nowNanos);
+    protocol.onSessionFailure(reason, retryAfterNanos, nowNanos);
   }
 
   /** Sends any beats, retries and registrations that are due. Early calls are harmless. */
   public void wake(long nowNanos) {
-    beater.onWake(nowNanos);
+    protocol.onWake(nowNanos);
   }
 
   /** Returns when {@link #wake} is next due. Any other call may change this time. */
   public long wakeAtNanos() {
-    return beater.wakeAtNanos();
+    return protocol.wakeAtNanos();
   }
 
   /** As {@link Phial#background}. */
   public void background(boolean value, long nowNanos) {
-    beater.background(value, nowNanos);
+    protocol.background(value, nowNanos);
   }
 
   /** Returns the index of the current node. */
   public int node() {
-    return beater.node();
+    return protocol.node();
   }
 
   /** Registers again at the node of this index, as after a network outage. */
   public void rejoin(int node, long nowNanos) {
-    beater.rejoin(node, nowNanos);
+    protocol.rejoin(node, nowNanos);
   }
 
   /** Sends a goodbye. Keep driving the client until {@link #isOver}, 10 s at most. */
   public void leave(long nowNanos) {
-    beater.goodbye(nowNanos);
+    protocol.goodbye(nowNanos);
   }
 
   /** Like {@link #leave}, but reports a failure as {@link Phial#gone(String)} does. */
   public void gone(String how, long nowNanos) {
-    beater.state(Statement.of(Statement.Kind.FAILURE, how), nowNanos);
+    protocol.state(DurableReport.of(DurableReport.Kind.FAILURE, how), nowNanos);
   }
 
   /** Returns true when the client has left and stopped. */
   public boolean isOver() {
-    return beater.isDone();
+    return protocol.isDone();
   }
 
   /** Returns the current connection status. */
   public ConnectionStatus status() {
-    return beater.status();
+    return protocol.status();
   }
 }

@@ -15,7 +15,8 @@ public final class FailedChecks {
    * thread at a time. It never blocks.
    */
   public static Consumer<String> resultsOf(Phial client, Duration period, int failures) {
-    AtomicReference<Health> health = new AtomicReference<>(Health.starting(period, failures));
+    AtomicReference<HealthCheckState> health =
+        new AtomicReference<>(HealthCheckState.starting(period, failures));
     return problem -> client.submit(health.updateAndGet(before -> before.after(problem)));
   }
 
@@ -28,6 +29,6 @@ public final class FailedChecks {
    */
   public static boolean report(Phial client, FailedCheck check) {
     client.requireManual();
-    return client.state(Statement.of(Statement.Kind.FAILED_CHECK, check.encode()));
+    return client.state(DurableReport.of(DurableReport.Kind.FAILED_CHECK, check.encode()));
   }
 }

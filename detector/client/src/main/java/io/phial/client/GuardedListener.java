@@ -42,12 +42,12 @@ final class GuardedListener implements ConnectionStatusListener {
   }
 
   @Override
-  public void onUnconfirmed(String statement, String reason) {
+  public void onUnconfirmed(String durableReport, String reason) {
     guard(
         () ->
             warnings.accept(
-                "cannot report " + id + " (" + statement + " not confirmed): " + reason));
-    guard(() -> listener.onUnconfirmed(statement, reason));
+                "cannot report " + id + " (" + durableReport + " not confirmed): " + reason));
+    guard(() -> listener.onUnconfirmed(durableReport, reason));
   }
 
   private static void guard(Runnable call) {

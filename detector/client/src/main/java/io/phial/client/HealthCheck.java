@@ -23,7 +23,7 @@ final class HealthCheck {
   private final long periodNanos;
   private final ClientChannel channel;
   private final Consumer<String> log;
-  private Health health;
+  private HealthCheckState health;
   private boolean isRunning;
 
   HealthCheck(
@@ -36,7 +36,7 @@ final class HealthCheck {
     this.id = id;
     this.check = check;
     this.periodNanos = period.toNanos();
-    this.health = Health.starting(period, failuresMax);
+    this.health = HealthCheckState.starting(period, failuresMax);
     this.channel = channel;
     this.log = log;
   }
@@ -53,7 +53,7 @@ final class HealthCheck {
 
   /** Call before the channel starts. */
   void start() {
-    channel.beater().onHealth(health, System.nanoTime());
+    channel.protocol().onHealth(health, System.nanoTime());
     onPeriod();
   }
 
@@ -92,9 +92,9 @@ final class HealthCheck {
 
   /** An empty problem is a pass. */
   private void onResult(String problem, long waitedChecks) {
-    Health before = health;
+    HealthCheckState before = health;
     health = before.after(problem).failingFor(waitedChecks);
-    channel.beater().onHealth(health, System.nanoTime());
+    channel.protocol().onHealth(health, System.nanoTime());
     if (health.isFailed() && !before.isFailed()) {
       log.accept(id + " reports a failure: " + health.why());
     } else if (before.isFailed() && !health.isFailed()) {

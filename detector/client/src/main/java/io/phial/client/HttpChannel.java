@@ -1,8 +1,8 @@
 package io.phial.client;
 
-import io.phial.client.HttpBeater.Answer;
-import io.phial.client.HttpBeater.Request;
-import io.phial.client.access.AccessProblems;
+import io.phial.client.HttpProtocol.Answer;
+import io.phial.client.HttpProtocol.Request;
+import io.phial.client.access.AccessErrorText;
 import io.phial.client.access.Credentials;
 import io.phial.client.access.NodeApi;
 import io.phial.client.access.NodeList;
@@ -17,12 +17,12 @@ import java.util.random.RandomGenerator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Makes the requests of an {@link HttpBeater} on another thread, because they block. */
+/** Makes the requests of an {@link HttpProtocol} on another thread, because they block. */
 final class HttpChannel extends ClientChannel {
   private static final int BODY_BYTES_MAX = 4_096;
   private static final Pattern INTERVAL = Pattern.compile("\"intervalMs\":(\\d{1,10})");
 
-  private final HttpBeater beater;
+  private final HttpProtocol protocol;
   private final NodeList nodes;
   private final Credentials credentials;
 
@@ -33,7 +33,7 @@ final class HttpChannel extends ClientChannel {
 
   HttpChannel(
       BeatLoop loop,
-      BeaterOptions options,
+      ProtocolOptions options,
       ConnectionStatusListener listener,
       RandomGenerator random,
       NodeList nodes,
@@ -41,17 +41,17 @@ final class HttpChannel extends ClientChannel {
     super(loop, options, listener);
     this.nodes = nodes;
     this.credentials = credentials;
-    this.beater = new HttpBeater(options, listener, random, this::send);
+    this.protocol = new HttpProtocol(options, listener, random, this::send);
   }
 
   @Override
-  Beater beater() {
-    return beater;
+  ClientProtocol protocol() {
+    return protocol;
   }
 
   @Override
   void open(long nowNanos) {
-    beater.start(nowNanos);
+    protocol.start(nowNanos);
   }
 
   @Override
@@ -68,7 +68,7 @@ final class HttpChannel extends ClientChannel {
     Workers.REQUESTS.execute(
         () -> {
           Answer answer = answer(request);
-          submit(() -> beater.onAnswer(answer, System.nanoTime()));
+          submit(() -> protocol.onAnswer(answer, System.nanoTime()));
         });
   }
 
@@ -89,7 +89,7 @@ final class HttpChannel extends ClientChannel {
       }
       return answer;
     } catch (IOException | RuntimeException e) {
-      return new Answer(0, AccessProblems.describe(e), 0);
+      return new Answer(0, AccessErrorText.describe(e), 0);
     }
   }
 
@@ -102,7 +102,7 @@ final class HttpChannel extends ClientChannel {
     }
     int status = connection.getResponseCode();
     if (status != 200) {
-      return new Answer(Math.max(0, status), AccessProblems.describe(connection), 0);
+      return new Answer(Math.max(0, status), AccessErrorText.describe(connection), 0);
     }
     try (InputStream body = connection.getInputStream()) {
       String text = new String(body.readNBytes(BODY_BYTES_MAX), StandardCharsets.UTF_8);

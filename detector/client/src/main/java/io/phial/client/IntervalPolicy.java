@@ -7,16 +7,16 @@ package io.phial.client;
  */
 final class IntervalPolicy {
   // Confined to the beat thread, which all clients in the process share.
-  private static final NatTimeoutProbe.Memory NETWORKS = new NatTimeoutProbe.Memory();
+  private static final NatTimeoutProbe.Cache NETWORKS = new NatTimeoutProbe.Cache();
 
-  private final BeaterOptions options;
+  private final ProtocolOptions options;
   private final NatTimeoutProbe probe;
   private boolean background;
   private long foregroundNanos;
   // The preferred foreground interval; 0 until the cluster has chosen it.
   private long wishNanos;
 
-  IntervalPolicy(BeaterOptions options) {
+  IntervalPolicy(ProtocolOptions options) {
     this.options = options;
     this.probe =
         new NatTimeoutProbe(options.intervalNanos(), options.backgroundNanosMax(), NETWORKS);

@@ -1,6 +1,6 @@
 package io.phial.client;
 
-import io.phial.client.Statement.Kind;
+import io.phial.client.DurableReport.Kind;
 import io.phial.common.Bounds;
 import io.phial.protocol.LineParser;
 import java.util.concurrent.TimeUnit;
@@ -17,14 +17,14 @@ public final class JobRun {
 
   private final Supplier<Phial> connections;
   private final String schedule;
-  private final Statement start;
+  private final DurableReport start;
   private final Phial starter;
 
   /** {@code schedule} has the parameters that each report repeats, each ending in {@code &}. */
   JobRun(Supplier<Phial> connections, String schedule) {
     this.connections = connections;
     this.schedule = schedule;
-    this.start = Statement.of(Kind.RUN_START, schedule + "run=start");
+    this.start = DurableReport.of(Kind.RUN_START, schedule + "run=start");
     this.starter = connections.get();
   }
 
@@ -67,7 +67,7 @@ public final class JobRun {
         .join();
     starter.abandon();
     boolean confirmed =
-        connections.get().state(Statement.of(Kind.RUN_END, schedule + outcome).withLog(log));
+        connections.get().state(DurableReport.of(Kind.RUN_END, schedule + outcome).withLog(log));
     if (interrupted) {
       Thread.currentThread().interrupt();
     }

@@ -26,26 +26,26 @@ final class NatTimeoutProbe {
   private static final long LIMIT_NANOS_MIN = 10 * SECOND;
 
   /** The results for one network; 0 means unknown. */
-  private static final class Found {
+  private static final class Result {
     long goodNanos;
     long badNanos;
     int answered;
   }
 
   /** All networks that clients of this process have seen. */
-  static final class Memory {
-    private final Map<String, Found> networks = new LruMap<>(NETWORKS_MAX);
+  static final class Cache {
+    private final Map<String, Result> networks = new LruMap<>(NETWORKS_MAX);
 
-    private Found of(String network) {
-      return networks.computeIfAbsent(network, unseen -> new Found());
+    private Result of(String network) {
+      return networks.computeIfAbsent(network, unseen -> new Result());
     }
   }
 
   private final long longestNanos;
   private long shortestNanos;
   private long stepNanos;
-  private final Memory memory;
-  private Found found;
+  private final Cache cache;
+  private Result found;
   // Counted per client, because a node failure disconnects many clients in a process together.
   private int endedSooner;
 
@@ -55,10 +55,10 @@ final class NatTimeoutProbe {
    * @param shortestNanos as {@link #shortest}
    * @param longestNanos the maximum interval, unless the minimum is larger
    */
-  NatTimeoutProbe(long shortestNanos, long longestNanos, Memory memory) {
+  NatTimeoutProbe(long shortestNanos, long longestNanos, Cache cache) {
     this.longestNanos = longestNanos;
-    this.memory = memory;
-    this.found = memory.of("");
+    this.cache = cache;
+    this.found = cache.of("");
     shortest(shortestNanos);
   }
 
@@ -70,7 +70,7 @@ final class NatTimeoutProbe {
 
   /** The connection goes through this network from now on. */
   void network(String name) {
-    Found now = memory.of(name);
+    Result now = cache.of(name);
     endedSooner = now == found ? endedSooner : 0;
     found = now;
   }

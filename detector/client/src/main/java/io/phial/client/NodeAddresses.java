@@ -151,7 +151,7 @@ final class NodeAddresses {
   private static List<InetSocketAddress> lookup(Endpoint node) {
     try {
       return Arrays.stream(InetAddress.getAllByName(node.host()))
-          .limit(BeaterOptions.NODES_MAX)
+          .limit(ProtocolOptions.NODES_MAX)
           .map(address -> new InetSocketAddress(address, node.port()))
           .toList();
     } catch (UnknownHostException e) {

@@ -4,7 +4,7 @@ import static io.phial.common.Bounds.check;
 
 import io.phial.Endpoint;
 import io.phial.Transport;
-import io.phial.client.Statement.Kind;
+import io.phial.client.DurableReport.Kind;
 import io.phial.client.access.Credentials;
 import io.phial.client.access.CredentialsBuilder;
 import io.phial.client.access.NodeList;
@@ -72,7 +72,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Phial implements AutoCloseable {
   // Matters only if the beat thread is stuck.
-  private static final long WAIT_NANOS = ProtocolTimes.STATEMENT_NANOS + 2_000_000_000L;
+  private static final long WAIT_NANOS = ProtocolTimes.DURABLE_REPORT_NANOS + 2_000_000_000L;
 
   private final String id;
   private final ClientChannel channel;
@@ -89,7 +89,7 @@ public final class Phial implements AutoCloseable {
     void run() throws E;
   }
 
-  private Phial(String id, ClientChannel channel, BeaterOptions options) {
+  private Phial(String id, ClientChannel channel, ProtocolOptions options) {
     this.id = id;
     this.manual = options.manual();
 
@@ -130,7 +130,7 @@ public final class Phial implements AutoCloseable {
   /** Replaces the {@linkplain Builder#payload payload} from the next beat on. Never blocks. */
   public void payload(String value) {
     String payload = BeatLine.toPayload(value);
-    channel.submit(() -> channel.beater().payload(payload));
+    channel.submit(() -> channel.protocol().payload(payload));
   }
 
   /** Returns the client id. */
@@ -162,7 +162,7 @@ public final class Phial implements AutoCloseable {
    * longest interval that each network allows, up to {@link Builder#backgroundInterval}.
    */
   public void background(boolean value) {
-    channel.submit(() -> channel.beater().background(value, System.nanoTime()));
+    channel.submit(() -> channel.protocol().background(value, System.nanoTime()));
   }
 
   /**
@@ -195,7 +195,7 @@ public final class Phial implements AutoCloseable {
         until);
     // Use the wall clock, because the monotonic clock stops while a device sleeps.
     long end = left.isNegative() ? 0 : until.toEpochMilli();
-    return state(Statement.silence(Kind.QUIET, () -> end - System.currentTimeMillis()));
+    return state(DurableReport.silence(Kind.QUIET, () -> end - System.currentTimeMillis()));
   }
 
   /** Beats now; only for a client with {@link Builder#manual manual} beats. Never blocks. */
@@ -212,7 +212,7 @@ public final class Phial implements AutoCloseable {
   public void beat(String payload) {
     requireManual();
     String fitting = BeatLine.toPayload(payload);
-    channel.submit(() -> channel.beater().beat(fitting, System.nanoTime()));
+    channel.submit(() -> channel.protocol().beat(fitting, System.nanoTime()));
   }
 
   /**
@@ -225,7 +225,7 @@ public final class Phial implements AutoCloseable {
   public boolean gone(String how) {
     // Work that was interrupted often sets the flag again before it throws.
     boolean interrupted = Thread.interrupted();
-    boolean confirmed = state(Statement.of(Kind.FAILURE, how));
+    boolean confirmed = state(DurableReport.of(Kind.FAILURE, how));
     if (interrupted) {
       Thread.currentThread().interrupt();
     }
@@ -244,7 +244,7 @@ public final class Phial implements AutoCloseable {
    * @return true if the cluster confirmed the goodbye, or the silence that replaces it
    */
   public boolean left(String how) {
-    return state(Statement.of(Kind.GOODBYE, how));
+    return state(DurableReport.of(Kind.GOODBYE, how));
   }
 
   /**
@@ -264,7 +264,7 @@ public final class Phial implements AutoCloseable {
         limit.compareTo(Duration.ofMillis(10)) >= 0
             && limit.compareTo(Duration.ofMillis(BeatCodec.SILENCE_MILLIS_MAX)) <= 0;
     check(fits, "limit", "10ms to 24h", DurationText.exact(limit));
-    return state(Statement.silence(Kind.HANDOVER, limit::toMillis));
+    return state(DurableReport.silence(Kind.HANDOVER, limit::toMillis));
   }
 
   void requireManual() {
@@ -290,32 +290,32 @@ public final class Phial implements AutoCloseable {
     left("");
   }
 
-  void submit(Statement statement) {
-    channel.submit(() -> channel.beater().state(statement, System.nanoTime()));
+  void submit(DurableReport durableReport) {
+    channel.submit(() -> channel.protocol().state(durableReport, System.nanoTime()));
   }
 
-  void submit(Health health) {
-    channel.submit(() -> channel.beater().onHealth(health, System.nanoTime()));
+  void submit(HealthCheckState health) {
+    channel.submit(() -> channel.protocol().onHealth(health, System.nanoTime()));
   }
 
-  boolean state(Statement statement) {
-    submit(statement);
+  boolean state(DurableReport durableReport) {
+    submit(durableReport);
     if (channel.loop().isLoopThread()) {
       return false;
     }
     CompletableFuture<Boolean> outcome =
-        statement.isLast() ? channel.ended() : statement.confirmed();
+        durableReport.isLast() ? channel.ended() : durableReport.confirmed();
     try {
       CompletableFuture.anyOf(outcome, channel.ended()).get(WAIT_NANOS, TimeUnit.NANOSECONDS);
     } catch (InterruptedException | ExecutionException | TimeoutException e) {
-      if (statement.isLast()) {
+      if (durableReport.isLast()) {
         abandon();
       }
       if (e instanceof InterruptedException) {
         Thread.currentThread().interrupt();
       }
     }
-    return statement.confirmed().getNow(false);
+    return durableReport.confirmed().getNow(false);
   }
 
   /** Stops without a goodbye, as a crash would: the cluster sees silence or a closed connection. */
@@ -608,7 +608,7 @@ public final class Phial implements AutoCloseable {
      * @param period 10 ms to 24 h; also the time limit of each check
      */
     public Builder healthyWhen(Callable<Boolean> check, Duration period) {
-      BeaterOptions.checkInterval("period", nanos(period));
+      ProtocolOptions.checkInterval("period", nanos(period));
       healthPeriod = period;
       return healthyWhen(check);
     }
@@ -652,9 +652,9 @@ public final class Phial implements AutoCloseable {
           interval != null
               && interval.compareTo(Duration.ofMillis(ClientIds.INTERVAL_MILLIS_MAX)) > 0;
       boolean wantsTcp = manual || backgroundInterval != null || isLong || usesHttp;
-      BeaterOptions options = options(wantsTcp ? Transport.TCP : Transport.UDP, payload);
+      ProtocolOptions options = options(wantsTcp ? Transport.TCP : Transport.UDP, payload);
       ConnectionStatusListener chosen =
-          hasListener ? listener : new UnwatchedWarning(id, credentials()::warn);
+          hasListener ? listener : new DefaultStatusListener(id, credentials()::warn);
       ConnectionStatusListener guarded = new GuardedListener(chosen, id, credentials()::warn);
       BeatLoop loop = BeatLoop.shared();
       ClientChannel channel =
@@ -709,7 +709,7 @@ public final class Phial implements AutoCloseable {
       return new ClientSecurity(credentials(), nodes.tls(), sessionApis);
     }
 
-    private BeaterOptions options(Transport preferred, String words) {
+    private ProtocolOptions options(Transport preferred, String words) {
       Transport used = security().transport(transport, preferred);
       check(!usesHttp || used == Transport.TCP, "transport", "unset for URLs", used);
       Duration background = backgroundInterval == null ? Duration.ofMinutes(4) : backgroundInterval;
@@ -725,7 +725,7 @@ public final class Phial implements AutoCloseable {
       Duration promised = interval == null ? Duration.ofSeconds(1) : interval;
       long life = incarnation == null ? Incarnations.next(id) : incarnation;
       boolean leavesInterval = interval == null && !profile.isEmpty() && graceMillis == 0;
-      return new BeaterOptions(
+      return new ProtocolOptions(
           id,
           nodes.endpoints(),
           used,

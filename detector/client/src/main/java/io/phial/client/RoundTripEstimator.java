@@ -6,7 +6,7 @@ package io.phial.client;
  */
 final class RoundTripEstimator {
   /** The maximum timeout in nanoseconds: {@value}. */
-  static final long PATIENCE_NANOS_MAX = 3_000_000_000L;
+  static final long TIMEOUT_NANOS_MAX = 3_000_000_000L;
 
   // The initial timeout, long enough for an intercontinental round trip.
   private static final long UNKNOWN_NANOS = 300_000_000L;
@@ -17,7 +17,7 @@ final class RoundTripEstimator {
   /** Records a round-trip sample. */
   void took(long measuredNanos) {
     // Cap the sample, because it may include a pause of this process.
-    long nanos = Math.max(0, Math.min(PATIENCE_NANOS_MAX, measuredNanos));
+    long nanos = Math.max(0, Math.min(TIMEOUT_NANOS_MAX, measuredNanos));
     if (meanNanos < 0) {
       meanNanos = nanos;
       deviationNanos = meanNanos / 2;
@@ -28,9 +28,9 @@ final class RoundTripEstimator {
   }
 
   /** Returns the current ack timeout. */
-  long patienceNanos() {
+  long timeoutNanos() {
     long nanos =
         meanNanos < 0 ? UNKNOWN_NANOS : meanNanos + Math.max(4 * deviationNanos, meanNanos / 2);
-    return Math.min(nanos, PATIENCE_NANOS_MAX);
+    return Math.min(nanos, TIMEOUT_NANOS_MAX);
   }
 }

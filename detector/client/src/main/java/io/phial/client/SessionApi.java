@@ -1,6 +1,6 @@
 package io.phial.client;
 
-import io.phial.client.access.AccessProblems;
+import io.phial.client.access.AccessErrorText;
 import io.phial.client.access.Credentials;
 import io.phial.client.access.NodeApi;
 import io.phial.client.access.NodeList;
@@ -43,7 +43,7 @@ record SessionApi(NodeList nodes, Credentials credentials) {
       } catch (RefusedException e) {
         throw e;
       } catch (IOException e) {
-        failure = new IOException(problem(node, AccessProblems.describe(e)), e);
+        failure = new IOException(problem(node, AccessErrorText.describe(e)), e);
       }
     }
     throw failure;
@@ -59,7 +59,7 @@ record SessionApi(NodeList nodes, Credentials credentials) {
       if (request.getResponseCode() != 200) {
         long askedNanos = TimeUnit.SECONDS.toNanos(request.getHeaderFieldInt("Retry-After", 0));
         throw new RefusedException(
-            problem(node, AccessProblems.describe(request)),
+            problem(node, AccessErrorText.describe(request)),
             Math.max(askedNanos, Backoff.REFUSED_NANOS));
       }
       try (InputStream body = request.getInputStream()) {

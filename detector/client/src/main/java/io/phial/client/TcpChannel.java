@@ -1,7 +1,7 @@
 package io.phial.client;
 
 import io.phial.Endpoint;
-import io.phial.client.access.AccessProblems;
+import io.phial.client.access.AccessErrorText;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
@@ -15,10 +15,10 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** A client's TCP connection, with or without TLS. */
-final class TcpChannel extends ClientChannel implements TcpBeaterActions {
+final class TcpChannel extends ClientChannel implements TcpActions {
   private static final int UNSENT_BYTES_MAX = 4_096;
 
-  private final TcpBeater beater;
+  private final TcpProtocol protocol;
   private final NodeAddresses addresses;
   private final ByteBuffer input = ByteBuffer.allocate(512);
   private final List<Endpoint> nodes;
@@ -33,20 +33,20 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
 
   TcpChannel(
       BeatLoop loop,
-      BeaterOptions options,
+      ProtocolOptions options,
       ConnectionStatusListener listener,
       RandomGenerator random,
       ClientSecurity security) {
     super(loop, options, listener);
     this.nodes = options.nodes();
     this.security = security;
-    this.beater = new TcpBeater(options, listener, random, this);
+    this.protocol = new TcpProtocol(options, listener, random, this);
     this.addresses = new NodeAddresses(loop, options.nodes(), this::onLookedUp);
   }
 
   @Override
-  Beater beater() {
-    return beater;
+  ClientProtocol protocol() {
+    return protocol;
   }
 
   @Override
@@ -55,7 +55,7 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
     for (int node = 1; security.needsHandshake() && node < nodes.size(); node++) {
       addresses.refresh(node, nowNanos);
     }
-    beater.start(nowNanos);
+    protocol.start(nowNanos);
   }
 
   @Override
@@ -121,7 +121,7 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
         submit(() -> onConnected(opened, key));
       }
     } catch (IOException e) {
-      failSoon(AccessProblems.describe(e));
+      failSoon(AccessErrorText.describe(e));
     }
   }
 
@@ -144,11 +144,11 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
     if (security.needsHandshake()) {
       handshake =
           new TcpHandshake(connected, security.credentials(), security.tls() ? host() : null);
-      beater.onHandshake(System.nanoTime());
+      protocol.onHandshake(System.nanoTime());
       continueHandshake(handshake, key);
     } else {
       key.interestOps(SelectionKey.OP_READ);
-      beater.onConnected(System.nanoTime());
+      protocol.onConnected(System.nanoTime());
     }
   }
 
@@ -166,7 +166,7 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
       int awaited = running.step();
       submitIfOpen(key, () -> onStep(running, key, awaited));
     } catch (IOException | RuntimeException e) {
-      String why = AccessProblems.describe(e);
+      String why = AccessErrorText.describe(e);
       submitIfOpen(key, () -> onEnd(why, System.nanoTime()));
     }
   }
@@ -188,7 +188,7 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
       // The token leaves in one write with the first beat.
       byte[] auth = running.authLine();
       unsent = ByteBuffer.allocate(auth.length + UNSENT_BYTES_MAX).put(auth);
-      beater.onConnected(System.nanoTime());
+      protocol.onConnected(System.nanoTime());
     }
   }
 
@@ -214,7 +214,7 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
         read(open, nowNanos);
       }
     } catch (IOException e) {
-      onEnd(AccessProblems.describe(e), nowNanos);
+      onEnd(AccessErrorText.describe(e), nowNanos);
     }
   }
 
@@ -224,13 +224,13 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
     if (count < 0) {
       onEnd("closed the connection", nowNanos);
     } else {
-      beater.onBytes(tls == null ? input.array() : tls.decrypted(), count, nowNanos);
+      protocol.onBytes(tls == null ? input.array() : tls.decrypted(), count, nowNanos);
     }
   }
 
   private void onEnd(String why, long nowNanos) {
     disconnect();
-    beater.onDisconnected(why, nowNanos);
+    protocol.onDisconnected(why, nowNanos);
   }
 
   @Override
@@ -246,7 +246,7 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
       unsent.put(bytes);
       flush(open.keyFor(loop().selector()));
     } catch (IOException e) {
-      failSoon(AccessProblems.describe(e));
+      failSoon(AccessErrorText.describe(e));
     }
   }
 

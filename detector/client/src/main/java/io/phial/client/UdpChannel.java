@@ -1,6 +1,6 @@
 package io.phial.client;
 
-import io.phial.client.access.AccessProblems;
+import io.phial.client.access.AccessErrorText;
 import io.phial.protocol.RegistrationMessage;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -24,7 +24,7 @@ final class UdpChannel extends ClientChannel implements DrivenClient.Network {
 
   private final Source source;
   private final SessionApi sessions;
-  private final UdpBeater beater;
+  private final UdpProtocol protocol;
   private final NodeAddresses addresses;
   // The newest datagram for each node whose DNS lookup is pending.
   private final byte[] @Nullable [] waiting;
@@ -34,7 +34,7 @@ final class UdpChannel extends ClientChannel implements DrivenClient.Network {
   /** Uses the given socket factory. */
   UdpChannel(
       BeatLoop loop,
-      BeaterOptions options,
+      ProtocolOptions options,
       ConnectionStatusListener listener,
       RandomGenerator random,
       SessionApi sessions,
@@ -42,14 +42,14 @@ final class UdpChannel extends ClientChannel implements DrivenClient.Network {
     super(loop, options, listener);
     this.source = source;
     this.sessions = sessions;
-    this.beater = new UdpBeater(options, listener, random, this);
+    this.protocol = new UdpProtocol(options, listener, random, this);
     this.waiting = new byte[options.nodes().size()][];
     this.addresses = new NodeAddresses(loop, options.nodes(), this::onLookedUp);
   }
 
   @Override
-  Beater beater() {
-    return beater;
+  ClientProtocol protocol() {
+    return protocol;
   }
 
   @Override
@@ -60,7 +60,7 @@ final class UdpChannel extends ClientChannel implements DrivenClient.Network {
       // Out of sockets: the client counts as silent, and tries again with each datagram.
       BeatLoop.report(e);
     }
-    beater.start(nowNanos);
+    protocol.start(nowNanos);
   }
 
   private DatagramChannel socket() throws IOException {
@@ -95,7 +95,7 @@ final class UdpChannel extends ClientChannel implements DrivenClient.Network {
       if (from == null) {
         return;
       }
-      beater.onDatagram(addresses.indexOf(from), buffer.array(), buffer.position(), nowNanos);
+      protocol.onDatagram(addresses.indexOf(from), buffer.array(), buffer.position(), nowNanos);
     }
   }
 
@@ -145,12 +145,12 @@ final class UdpChannel extends ClientChannel implements DrivenClient.Network {
     try {
       if (!isClosed()) {
         String json = sessions.post(target);
-        submit(() -> beater.onSessionResponse(json, System.nanoTime()));
+        submit(() -> protocol.onSessionResponse(json, System.nanoTime()));
       }
     } catch (IOException e) {
       long askedNanos =
           e instanceof SessionApi.RefusedException refused ? refused.retryAfterNanos : 0;
-      failSession(AccessProblems.describe(e), askedNanos);
+      failSession(AccessErrorText.describe(e), askedNanos);
     } catch (RuntimeException | Error e) {
       // Without a result, the client would never ask again.
       failSession(e.toString(), 0);
@@ -158,7 +158,7 @@ final class UdpChannel extends ClientChannel implements DrivenClient.Network {
   }
 
   private void failSession(String why, long retryAfterNanos) {
-    submit(() -> beater.onSessionFailure(why, retryAfterNanos, System.nanoTime()));
+    submit(() -> protocol.onSessionFailure(why, retryAfterNanos, System.nanoTime()));
   }
 
   @Override

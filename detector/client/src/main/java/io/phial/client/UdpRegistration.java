@@ -1,6 +1,6 @@
 package io.phial.client;
 
-import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
+import static io.phial.client.ProtocolOptions.ACK_TIMEOUT_NANOS_MAX;
 
 import io.phial.common.DurationText;
 import io.phial.protocol.BeatCodec;
@@ -32,11 +32,11 @@ final class UdpRegistration {
   private static final int COOKIES = 4;
 
   private static final int ROUND_TRIPS = 4;
-  private static final long PATIENCE_NANOS_MIN = 200_000_000L;
+  private static final long TIMEOUT_NANOS_MIN = 200_000_000L;
   private static final int RENEWAL_INTERVALS = 16;
   private static final long RENEWAL_NANOS_MAX = 60_000_000_000L;
 
-  private final BeaterOptions options;
+  private final ProtocolOptions options;
   private final ConnectionStatusTracker tally;
   private final RandomGenerator random;
   private final DrivenClient.Network out;
@@ -66,7 +66,7 @@ final class UdpRegistration {
   private long dueNanos;
 
   UdpRegistration(
-      BeaterOptions options,
+      ProtocolOptions options,
       ConnectionStatusTracker tally,
       BeatSchedule schedule,
       RandomGenerator random,
@@ -187,7 +187,7 @@ final class UdpRegistration {
     if (requests == null || !requests.isSent()) {
       return;
     }
-    long retryNanos = Math.min(askedNanos, BeaterOptions.RETRY_AFTER_NANOS_MAX);
+    long retryNanos = Math.min(askedNanos, ProtocolOptions.RETRY_AFTER_NANOS_MAX);
     boolean isUnknown = reason.contains(Refused.NOT_REACHED);
     requests.onFailure(isUnknown, retryNanos, schedule.intervalNanos(), nowNanos);
     if (retryNanos > 0) {
@@ -258,7 +258,7 @@ final class UdpRegistration {
       proven = true;
       there = answerer == node;
       if (!pausing) {
-        cookieNanos = Math.max(ROUND_TRIPS * (nowNanos - sentNanos), PATIENCE_NANOS_MIN);
+        cookieNanos = Math.max(ROUND_TRIPS * (nowNanos - sentNanos), TIMEOUT_NANOS_MIN);
         // Skip fast retries if the node is slow, because it may be overloaded.
         boolean quick = there && COOKIES * cookieNanos <= ACK_TIMEOUT_NANOS_MAX;
         cookiesLeft = quick ? COOKIES - 1 : 0;
@@ -280,7 +280,7 @@ final class UdpRegistration {
         backoff.onUnknownResult();
       }
       long retryNanos =
-          Math.min(refused.retryAfterMillis() * 1_000_000L, BeaterOptions.RETRY_AFTER_NANOS_MAX);
+          Math.min(refused.retryAfterMillis() * 1_000_000L, ProtocolOptions.RETRY_AFTER_NANOS_MAX);
       String reason = isTokenRequired(refused) ? "unauthorized: token required" : refused.reason();
       tally.refused(answerer, reason, retryNanos);
       node = tally.after(node);
@@ -289,12 +289,12 @@ final class UdpRegistration {
   }
 
   /** Refuses a silence above the limit in the last welcome, because nodes would shorten it. */
-  boolean refuseIfTooLong(Statements statements, long nowNanos) {
-    boolean isTooLong = statements.silenceMillis() > quietMillisMax;
+  boolean refuseIfTooLong(DurableReportRetries durableReports, long nowNanos) {
+    boolean isTooLong = durableReports.silenceMillis() > quietMillisMax;
     if (isTooLong) {
       String limit = DurationText.exact(quietMillisMax * 1_000_000L);
       tally.refused(tally.node(), "quiet is above silence-max of " + limit, 0);
-      statements.fail(tally.problem(), nowNanos);
+      durableReports.fail(tally.problem(), nowNanos);
     }
     return isTooLong;
   }

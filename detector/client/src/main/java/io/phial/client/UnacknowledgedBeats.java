@@ -10,13 +10,13 @@ final class UnacknowledgedBeats {
   // The number of beats already reported as late.
   private int told;
   // Acks remaining until the statement is acknowledged; 0 if none is pending.
-  private int acksToStatement;
+  private int acksToDurableReport;
 
   /** Resets the state for a new connection. */
   void clear() {
     sentNanos.clear();
     told = 0;
-    acksToStatement = 0;
+    acksToDurableReport = 0;
   }
 
   boolean isEmpty() {
@@ -33,12 +33,12 @@ final class UnacknowledgedBeats {
   }
 
   /** Marks the next line as the statement, unless an earlier line has the mark. */
-  void markStatement() {
-    acksToStatement = acksToStatement > 0 ? acksToStatement : sentNanos.size() + 1;
+  void markDurableReport() {
+    acksToDurableReport = acksToDurableReport > 0 ? acksToDurableReport : sentNanos.size() + 1;
   }
 
-  void unmarkStatement() {
-    acksToStatement = 0;
+  void unmarkDurableReport() {
+    acksToDurableReport = 0;
   }
 
   /** Records an ack. Returns the round-trip time, or -1 if no beat is pending. */
@@ -52,8 +52,8 @@ final class UnacknowledgedBeats {
   }
 
   /** True if the latest ack was for the statement. Call once per ack. */
-  boolean wasStatement() {
-    return acksToStatement > 0 && --acksToStatement == 0;
+  boolean wasDurableReport() {
+    return acksToDurableReport > 0 && --acksToDurableReport == 0;
   }
 
   /** True once for each beat that is late. */
@@ -64,9 +64,9 @@ final class UnacknowledgedBeats {
   }
 
   /** Returns when the oldest beat times out, or {@code otherwiseNanos} if none is pending. */
-  long waitedNanos(long patienceNanos, long otherwiseNanos) {
+  long waitedNanos(long timeoutNanos, long otherwiseNanos) {
     Long oldest = sentNanos.peek();
-    return oldest == null ? otherwiseNanos : oldest + patienceNanos;
+    return oldest == null ? otherwiseNanos : oldest + timeoutNanos;
   }
 
   /** Returns when the next beat becomes late, or {@code otherwiseNanos} if none will. */

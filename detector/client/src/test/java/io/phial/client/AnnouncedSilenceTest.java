@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Endpoint;
 import io.phial.Transport;
-import io.phial.client.Statement.Kind;
+import io.phial.client.DurableReport.Kind;
 import io.phial.protocol.BeatCodec;
 import io.phial.protocol.RegistrationMessage;
 import io.phial.protocol.SessionKey;
@@ -28,11 +28,11 @@ class AnnouncedSilenceTest {
   private final List<byte[]> datagrams = new ArrayList<>();
   private long now = Long.MAX_VALUE - SECOND;
   private long wallMillis = 1_800_000_000_000L;
-  private Statement last = Statement.of(Kind.QUIET, "");
+  private DurableReport last = DurableReport.of(Kind.QUIET, "");
   private int quietMillisMax = BeatCodec.SILENCE_MILLIS_MAX;
 
-  private final UdpBeater udp =
-      new UdpBeater(
+  private final UdpProtocol udp =
+      new UdpProtocol(
           TestOptions.of("a", NODES, Transport.UDP, SECOND, 5),
           recorder,
           new SplittableRandom(1),
@@ -50,12 +50,12 @@ class AnnouncedSilenceTest {
             @Override
             public void refresh(int node) {}
           });
-  private final TcpBeater tcp =
-      new TcpBeater(
+  private final TcpProtocol tcp =
+      new TcpProtocol(
           TestOptions.of("a", NODES, Transport.TCP, SECOND, 5),
           recorder,
           new SplittableRandom(1),
-          new TcpBeaterActions() {
+          new TcpActions() {
             @Override
             public void connect(int node) {
               done.add("connect " + node);
@@ -80,18 +80,18 @@ class AnnouncedSilenceTest {
             }
           });
 
-  private Statement silence(long millis) {
+  private DurableReport silence(long millis) {
     long until = wallMillis + millis;
-    last = Statement.silence(Kind.QUIET, () -> until - wallMillis);
+    last = DurableReport.silence(Kind.QUIET, () -> until - wallMillis);
     return last;
   }
 
   /** Advances both clocks to the next wake-up and runs it. */
-  private void next(Beater beater) {
-    long passed = Math.max(0, beater.wakeAtNanos() - now);
+  private void next(ClientProtocol protocol) {
+    long passed = Math.max(0, protocol.wakeAtNanos() - now);
     now += passed;
     wallMillis += passed / 1_000_000;
-    beater.onWake(now);
+    protocol.onWake(now);
   }
 
   private void registered() {
@@ -252,7 +252,7 @@ class AnnouncedSilenceTest {
   void shouldKeepBeatingWhenASilenceExceedsTheLimitInTheWelcome() {
     quietMillisMax = 10_000;
     registered();
-    Statement tooLong = silence(10_001);
+    DurableReport tooLong = silence(10_001);
     udp.state(tooLong, now);
     assertThat(tooLong.confirmed()).isCompletedWithValue(false);
     next(udp);
@@ -266,7 +266,7 @@ class AnnouncedSilenceTest {
   @Test
   void shouldRefuseASilenceThatBeganBeforeTheWelcome() {
     quietMillisMax = 10_000;
-    Statement tooLong = silence(60_000);
+    DurableReport tooLong = silence(60_000);
     udp.start(now);
     udp.state(tooLong, now);
     welcome();
@@ -278,7 +278,7 @@ class AnnouncedSilenceTest {
   @Test
   void shouldKeepBeatingWhenTheSilenceIsRefused() {
     connected();
-    Statement tooLong = silence(60_000);
+    DurableReport tooLong = silence(60_000);
     tcp.state(tooLong, now);
     refusal();
 
@@ -299,7 +299,7 @@ class AnnouncedSilenceTest {
   void shouldNotApplyARefusalToTheNextSilence() {
     connected();
     tcp.state(silence(60_000), now);
-    Statement shorter = silence(5_000);
+    DurableReport shorter = silence(5_000);
     tcp.state(shorter, now);
     refusal();
     line("ACK");

@@ -59,30 +59,30 @@ class AnswersFuzzTest {
           @Override
           public void refresh(int node) {}
         };
-    UdpBeater beater =
-        new UdpBeater(
+    UdpProtocol protocol =
+        new UdpProtocol(
             TestOptions.of("a", NODES, Transport.UDP, SECOND, 5),
             new Recorder(),
             new SplittableRandom(seed),
             outbox);
     Fuzz fuzz = new Fuzz(seed);
     long now = seed;
-    beater.start(now);
+    protocol.start(now);
     for (int i = 0; i < 60; i++) {
       List<byte[]> valid = answers(sent.get(sent.size() - 1));
       byte[] answer = i % 3 == 0 ? valid.get(i / 3 % valid.size()) : fuzz.bytes(valid);
-      beater.onDatagram(i % 3 - 1, answer, answer.length, now);
-      now += Math.max(1, beater.wakeAtNanos() - now);
-      beater.onWake(now);
+      protocol.onDatagram(i % 3 - 1, answer, answer.length, now);
+      now += Math.max(1, protocol.wakeAtNanos() - now);
+      protocol.onWake(now);
     }
-    assertThat(beater.isDone()).isFalse();
-    assertThat(beater.status().interval()).isPositive();
+    assertThat(protocol.isDone()).isFalse();
+    assertThat(protocol.status().interval()).isPositive();
   }
 
   @Property(tries = 300)
   void shouldBearAnyAnswerOverAConnection(@ForAll long seed) {
-    TcpBeaterActions outbox =
-        new TcpBeaterActions() {
+    TcpActions outbox =
+        new TcpActions() {
           @Override
           public void connect(int node) {}
 
@@ -100,8 +100,8 @@ class AnswersFuzzTest {
           @Override
           public void disconnect() {}
         };
-    TcpBeater beater =
-        new TcpBeater(
+    TcpProtocol protocol =
+        new TcpProtocol(
             TestOptions.of("a", NODES, Transport.TCP, SECOND, 5),
             new Recorder(),
             new SplittableRandom(seed),
@@ -118,14 +118,14 @@ class AnswersFuzzTest {
     }
     Fuzz fuzz = new Fuzz(seed);
     long now = seed;
-    beater.start(now);
+    protocol.start(now);
     for (int i = 0; i < 60; i++) {
-      beater.onConnected(now);
+      protocol.onConnected(now);
       byte[] answer = fuzz.bytes(valid);
-      beater.onBytes(answer, answer.length, now);
-      now += Math.max(1, beater.wakeAtNanos() - now);
-      beater.onWake(now);
+      protocol.onBytes(answer, answer.length, now);
+      now += Math.max(1, protocol.wakeAtNanos() - now);
+      protocol.onWake(now);
     }
-    assertThat(beater.isDone()).isFalse();
+    assertThat(protocol.isDone()).isFalse();
   }
 }

@@ -52,10 +52,10 @@ class DistanceTest {
   }
 
   /** Runs everything that is due before this time. */
-  private void runUntil(Beater beater, long untilNanos) {
+  private void runUntil(ClientProtocol protocol, long untilNanos) {
     while (true) {
       Arrival next = under.peek();
-      long wake = beater.wakeAtNanos();
+      long wake = protocol.wakeAtNanos();
       if (Math.min(wake, next == null ? wake : next.atNanos()) >= untilNanos) {
         now = untilNanos;
         return;
@@ -65,34 +65,34 @@ class DistanceTest {
         under.remove().what().run();
       } else {
         now = Math.max(now, wake);
-        beater.onWake(now);
+        protocol.onWake(now);
       }
     }
   }
 
-  private long untilRegistered(Beater beater) {
+  private long untilRegistered(ClientProtocol protocol) {
     long before = now;
-    while (!beater.status().registered() && now - before < 60 * SECOND) {
-      runUntil(beater, now + MILLI);
+    while (!protocol.status().registered() && now - before < 60 * SECOND) {
+      runUntil(protocol, now + MILLI);
     }
     return now - before;
   }
 
   /** How long the client takes to notice that its node is gone. */
-  private long untilItLeaves(Beater beater) {
-    int port = beater.status().node().port();
+  private long untilItLeaves(ClientProtocol protocol) {
+    int port = protocol.status().node().port();
     gone[port - 1] = true;
     long before = now;
-    while (beater.status().node().port() == port && now - before < 60 * SECOND) {
-      runUntil(beater, now + MILLI);
+    while (protocol.status().node().port() == port && now - before < 60 * SECOND) {
+      runUntil(protocol, now + MILLI);
     }
     return now - before;
   }
 
-  private TcpBeater tcp(long seed, int nodes, long intervalNanos) {
-    TcpBeater[] made = new TcpBeater[1];
-    TcpBeaterActions out =
-        new TcpBeaterActions() {
+  private TcpProtocol tcp(long seed, int nodes, long intervalNanos) {
+    TcpProtocol[] made = new TcpProtocol[1];
+    TcpActions out =
+        new TcpActions() {
           @Override
           public void connect(int node) {
             int mine = ++connection;
@@ -131,14 +131,14 @@ class DistanceTest {
             }
           }
         };
-    BeaterOptions options = TestOptions.of("a", nodes(nodes), Transport.TCP, intervalNanos, 5);
-    made[0] = new TcpBeater(options, recorder, new SplittableRandom(seed), out);
+    ProtocolOptions options = TestOptions.of("a", nodes(nodes), Transport.TCP, intervalNanos, 5);
+    made[0] = new TcpProtocol(options, recorder, new SplittableRandom(seed), out);
     made[0].start(now);
     return made[0];
   }
 
-  private UdpBeater udp(long seed, long intervalNanos) {
-    UdpBeater[] made = new UdpBeater[1];
+  private UdpProtocol udp(long seed, long intervalNanos) {
+    UdpProtocol[] made = new UdpProtocol[1];
     DrivenClient.Network out =
         new DrivenClient.Network() {
           @Override
@@ -158,8 +158,8 @@ class DistanceTest {
           @Override
           public void refresh(int node) {}
         };
-    BeaterOptions options = TestOptions.of("a", nodes(3), Transport.UDP, intervalNanos, 5);
-    made[0] = new UdpBeater(options, recorder, new SplittableRandom(seed), out);
+    ProtocolOptions options = TestOptions.of("a", nodes(3), Transport.UDP, intervalNanos, 5);
+    made[0] = new UdpProtocol(options, recorder, new SplittableRandom(seed), out);
     made[0].start(now);
     return made[0];
   }
@@ -181,12 +181,12 @@ class DistanceTest {
       gone[0] = true;
       gone[2] = true;
       gone[3] = true;
-      TcpBeater beater = tcp(seed, nodes, SECOND);
-      untilRegistered(beater);
-      runUntil(beater, now + 10 * SECOND);
+      TcpProtocol protocol = tcp(seed, nodes, SECOND);
+      untilRegistered(protocol);
+      runUntil(protocol, now + 10 * SECOND);
       connection++;
-      beater.onDisconnected("reset by a proxy", now);
-      assertThat(untilRegistered(beater))
+      protocol.onDisconnected("reset by a proxy", now);
+      assertThat(untilRegistered(protocol))
           .as("seed " + seed)
           .isLessThan(RECONNECT_GRACE_NANOS - SECOND / 2);
     }
@@ -194,15 +194,15 @@ class DistanceTest {
 
   @Test
   void shouldGoToTheOthersInTurnWhenTheLastGoodNodeIsGoneToo() {
-    TcpBeater beater = tcp(1, 4, SECOND);
-    untilRegistered(beater);
+    TcpProtocol protocol = tcp(1, 4, SECOND);
+    untilRegistered(protocol);
     gone[0] = true;
     gone[1] = true;
     gone[2] = true;
     asked.clear();
     connection++;
-    beater.onDisconnected("reset", now);
-    untilRegistered(beater);
+    protocol.onDisconnected("reset", now);
+    untilRegistered(protocol);
     assertThat(asked).containsExactly(1, 0, 2, 3);
   }
 
@@ -210,29 +210,29 @@ class DistanceTest {
   @CsvSource({"100, 160", "100, 700", "1000, 700", "1000, 1600", "50, 60"})
   void shouldStayConnectedHoweverFarTheNodeIs(long intervalMillis, long roundTripMillis) {
     roundTripNanos = roundTripMillis * MILLI;
-    TcpBeater beater = tcp(1, 2, intervalMillis * MILLI);
-    untilRegistered(beater);
+    TcpProtocol protocol = tcp(1, 2, intervalMillis * MILLI);
+    untilRegistered(protocol);
     asked.clear();
-    runUntil(beater, now + 60 * SECOND);
+    runUntil(protocol, now + 60 * SECOND);
     assertThat(asked).isEmpty();
-    assertThat(beater.status().acknowledged())
+    assertThat(protocol.status().acknowledged())
         .isGreaterThan(Math.min(50_000 / intervalMillis, 15 * 50_000 / roundTripMillis));
-    assertThat(untilItLeaves(beater)).isLessThan(6 * SECOND);
+    assertThat(untilItLeaves(protocol)).isLessThan(6 * SECOND);
   }
 
   @ParameterizedTest
   @CsvSource({"100, 160", "100, 700", "1000, 700", "1000, 1600", "50, 60"})
   void shouldSendEachDatagramOnceHoweverFarTheNodeIs(long intervalMillis, long roundTripMillis) {
     roundTripNanos = roundTripMillis * MILLI;
-    UdpBeater beater = udp(1, intervalMillis * MILLI);
-    untilRegistered(beater);
-    runUntil(beater, now + 10 * SECOND);
+    UdpProtocol protocol = udp(1, intervalMillis * MILLI);
+    untilRegistered(protocol);
+    runUntil(protocol, now + 10 * SECOND);
     asked.clear();
     recorder.drain();
-    long beats = beater.status().beats();
-    runUntil(beater, now + 60 * SECOND);
-    assertThat(asked).hasSize((int) (beater.status().beats() - beats)).hasSizeGreaterThan(50);
+    long beats = protocol.status().beats();
+    runUntil(protocol, now + 60 * SECOND);
+    assertThat(asked).hasSize((int) (protocol.status().beats() - beats)).hasSizeGreaterThan(50);
     assertThat(recorder.drain()).allMatch(line -> line.startsWith("acknowledged"));
-    assertThat(untilItLeaves(beater)).isLessThan(6 * SECOND);
+    assertThat(untilItLeaves(protocol)).isLessThan(6 * SECOND);
   }
 }

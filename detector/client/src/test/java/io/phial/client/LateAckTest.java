@@ -20,7 +20,7 @@ class LateAckTest {
   private final ArrayDeque<Long> beatsNanos = new ArrayDeque<>();
   private long now = Long.MAX_VALUE - 100 * MILLI;
 
-  private final class Outbox implements TcpBeaterActions {
+  private final class Outbox implements TcpActions {
     @Override
     public void connect(int node) {
       done.add("connect " + node);
@@ -45,42 +45,42 @@ class LateAckTest {
     }
   }
 
-  private TcpBeater connected(long intervalMillis, long seed) {
+  private TcpProtocol connected(long intervalMillis, long seed) {
     done.clear();
     beatsNanos.clear();
     List<Endpoint> nodes = List.of(new Endpoint("127.0.0.1", 1), new Endpoint("127.0.0.1", 2));
-    TcpBeater beater =
-        new TcpBeater(
+    TcpProtocol protocol =
+        new TcpProtocol(
             TestOptions.of("a", nodes, Transport.TCP, intervalMillis * MILLI, 5),
             new Recorder(),
             new SplittableRandom(seed),
             new Outbox());
-    beater.start(now);
-    beater.onConnected(now);
-    beater.onBytes(ACK, ACK.length, now);
+    protocol.start(now);
+    protocol.onConnected(now);
+    protocol.onBytes(ACK, ACK.length, now);
     beatsNanos.clear();
-    return beater;
+    return protocol;
   }
 
-  private void pass(TcpBeater beater) {
-    assertThat(beater.wakeAtNanos() - now).isPositive();
-    now = beater.wakeAtNanos();
-    beater.onWake(now);
+  private void pass(TcpProtocol protocol) {
+    assertThat(protocol.wakeAtNanos() - now).isPositive();
+    now = protocol.wakeAtNanos();
+    protocol.onWake(now);
   }
 
   @Test
   void shouldLeaveLateAcksToTcp() {
     for (long interval : new long[] {50, 200, 1_000, 30_000}) {
-      TcpBeater beater = connected(interval, interval);
+      TcpProtocol protocol = connected(interval, interval);
       for (int acks = 0; acks < 100; ) {
         Long oldest = beatsNanos.peek();
-        if (oldest != null && oldest + 400 * MILLI - beater.wakeAtNanos() < 0) {
+        if (oldest != null && oldest + 400 * MILLI - protocol.wakeAtNanos() < 0) {
           now = oldest + 400 * MILLI;
           beatsNanos.remove();
-          beater.onBytes(ACK, ACK.length, now);
+          protocol.onBytes(ACK, ACK.length, now);
           acks++;
         } else {
-          pass(beater);
+          pass(protocol);
         }
       }
       assertThat(done).as("at " + interval + " ms").containsExactly("connect 0");
@@ -92,9 +92,9 @@ class LateAckTest {
     long[][] cases = {{50, 500}, {1_000, 1_500}, {2_000, 3_000}, {30_000, 5_000}};
     for (long[] each : cases) {
       for (int seed = 0; seed < 20; seed++) {
-        TcpBeater beater = connected(each[0], seed);
+        TcpProtocol protocol = connected(each[0], seed);
         while (!done.contains("connect 1")) {
-          pass(beater);
+          pass(protocol);
         }
         long waited = (now - beatsNanos.element()) / MILLI;
         assertThat(waited).as("at " + each[0] + " ms").isBetween(each[1], each[1] + 250);

@@ -7,10 +7,10 @@ import org.junit.jupiter.api.Test;
 class NatTimeoutProbeTest {
   private static final long SECOND = 1_000_000_000L;
 
-  private final NatTimeoutProbe.Memory memory = new NatTimeoutProbe.Memory();
+  private final NatTimeoutProbe.Cache cache = new NatTimeoutProbe.Cache();
 
   private NatTimeoutProbe probe(String network) {
-    NatTimeoutProbe probe = new NatTimeoutProbe(30 * SECOND, 270 * SECOND, memory);
+    NatTimeoutProbe probe = new NatTimeoutProbe(30 * SECOND, 270 * SECOND, cache);
     probe.network(network);
     return probe;
   }

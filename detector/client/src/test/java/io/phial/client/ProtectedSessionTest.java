@@ -29,8 +29,8 @@ class ProtectedSessionTest implements DrivenClient.Network {
 
   private final List<String> requests = new ArrayList<>();
   private final List<byte[]> sent = new ArrayList<>();
-  private final UdpBeater beater =
-      new UdpBeater(
+  private final UdpProtocol protocol =
+      new UdpProtocol(
           TestOptions.of("a", List.of(new Endpoint("h", 1)), Transport.UDP, SECOND, 5),
           new Recorder(),
           new SplittableRandom(1),
@@ -62,19 +62,19 @@ class ProtectedSessionTest implements DrivenClient.Network {
 
   @BeforeEach
   void start() {
-    beater.start(now);
+    protocol.start(now);
     wake();
   }
 
   @Test
   void shouldBackOffAndSendNoDatagramWhileTheTokenIsRefused() {
     while (now < 300 * SECOND) {
-      beater.onSessionFailure("unauthorized: expired", Backoff.REFUSED_NANOS, now);
+      protocol.onSessionFailure("unauthorized: expired", Backoff.REFUSED_NANOS, now);
       wake();
     }
     assertThat(requests).hasSizeBetween(10, 70);
     assertThat(sent).isEmpty();
-    assertThat(beater.status().problem()).contains("unauthorized: expired");
+    assertThat(protocol.status().problem()).contains("unauthorized: expired");
   }
 
   @Test
@@ -82,7 +82,7 @@ class ProtectedSessionTest implements DrivenClient.Network {
     for (int i = 0; i < 30; i++) {
       long before = now;
       String reason = i == 0 ? "owner not reached" : "busy";
-      beater.onSessionFailure("no session from a:1: " + reason + ", try again", SECOND, now);
+      protocol.onSessionFailure("no session from a:1: " + reason + ", try again", SECOND, now);
       wake();
       assertThat(now - before).isBetween(SECOND, 3 * SECOND);
     }
@@ -122,7 +122,7 @@ class ProtectedSessionTest implements DrivenClient.Network {
     receive(rejection);
     while (now < 60 * SECOND) {
       wake();
-      receive(Tickets.request(BeatCodec.beat(KEY, SESSION, (int) beater.status().beats())));
+      receive(Tickets.request(BeatCodec.beat(KEY, SESSION, (int) protocol.status().beats())));
       receive(Arrays.copyOf(Tickets.attach(8, new byte[10]), Tickets.HEADER_BYTES));
     }
     assertThat(sent).allMatch(data -> Tickets.read(data, data.length) == 9);
@@ -136,24 +136,24 @@ class ProtectedSessionTest implements DrivenClient.Network {
   @Test
   void shouldKeepItsKeyDespiteForgedReplies() {
     grant(KEY, 9);
-    beater.rejoin(0, now);
+    protocol.rejoin(0, now);
     long nonce = hello().nonce();
     receive(new Welcome(nonce, 5, new SessionKey(6, 6), 1000).encode());
     receive(new Refused(nonce, 3_600_000, "busy").encode());
     receive(new Refused(nonce, 3_600_000, Refused.TOKEN_REQUIRED).encode());
-    assertThat(beater.status().registered()).isFalse();
+    assertThat(protocol.status().registered()).isFalse();
     wake();
     assertThat(requests).hasSize(2);
     wake();
     assertThat(sent).hasSize(2);
     receive(SignedRegistration.encode(new Welcome(hello().nonce(), 5, KEY, 1000, -1, 4), KEY));
-    assertThat(beater.status().registered()).isTrue();
+    assertThat(protocol.status().registered()).isTrue();
   }
 
   @Test
   void shouldKeepBeatingWhileItRenewsItsKey() {
     grant(KEY, 9);
-    while (beater.status().beats() < 30) {
+    while (protocol.status().beats() < 30) {
       wake();
       acknowledge(true);
     }
@@ -168,7 +168,8 @@ class ProtectedSessionTest implements DrivenClient.Network {
   @Test
   void shouldNotRenewItsKeyDuringASilence() {
     grant(KEY, 9);
-    beater.state(Statement.silence(Statement.Kind.QUIET, () -> 100_000 - now / 1_000_000), now);
+    protocol.state(
+        DurableReport.silence(DurableReport.Kind.QUIET, () -> 100_000 - now / 1_000_000), now);
     while (now < 90 * SECOND) {
       wake();
       acknowledge(true);
@@ -178,7 +179,7 @@ class ProtectedSessionTest implements DrivenClient.Network {
 
   @Test
   void shouldDeclareAModeThatChangedDuringTheRequest() {
-    beater.background(true, now);
+    protocol.background(true, now);
     grant(KEY, 9);
     wake();
     assertThat(hello().usage().mode()).isEqualTo(ClientTraits.Mode.BACKGROUND);
@@ -186,28 +187,28 @@ class ProtectedSessionTest implements DrivenClient.Network {
 
   @Test
   void shouldSayGoodbyeWhenClosedDuringTheRequest() {
-    beater.goodbye(now);
+    protocol.goodbye(now);
     grant(KEY, 9);
     assertThat(last()).isEqualTo(Tickets.attach(9, BeatCodec.goodbye(KEY, SESSION, 1)));
   }
 
   private void grant(SessionKey key, long ticket) {
-    beater.onSessionResponse(
+    protocol.onSessionResponse(
         SessionRequest.json(new Welcome(0, SESSION, key, 1000, 900, ticket)), now);
   }
 
   private void acknowledge(boolean renew) {
-    int counter = (int) beater.status().beats();
+    int counter = (int) protocol.status().beats();
     receive(BeatCodec.ack(KEY, SESSION, counter, renew ? BeatCodec.RENEW_KEY : 0, 0));
   }
 
   private void receive(byte[] data) {
-    beater.onDatagram(0, data, data.length, now);
+    protocol.onDatagram(0, data, data.length, now);
   }
 
   private void wake() {
-    now = Math.max(now, beater.wakeAtNanos());
-    beater.onWake(now);
+    now = Math.max(now, protocol.wakeAtNanos());
+    protocol.onWake(now);
   }
 
   private byte[] last() {

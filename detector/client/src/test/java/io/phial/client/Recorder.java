@@ -35,8 +35,8 @@ final class Recorder implements ConnectionStatusListener {
   }
 
   @Override
-  public void onUnconfirmed(String statement, String reason) {
-    told.add("unconfirmed " + statement);
+  public void onUnconfirmed(String durableReport, String reason) {
+    told.add("unconfirmed " + durableReport);
   }
 
   /** Returns the callbacks recorded since the last call. */

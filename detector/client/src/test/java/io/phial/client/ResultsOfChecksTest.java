@@ -42,20 +42,20 @@ class ResultsOfChecksTest {
   private final Queue<Runnable> answers = new ArrayDeque<>();
   private final Recorder recorder = new Recorder();
   private long now = Long.MAX_VALUE - 3 * SECOND;
-  private Health health = Health.starting(Duration.ofSeconds(1), 4);
-  private Beater beater;
+  private HealthCheckState health = HealthCheckState.starting(Duration.ofSeconds(1), 4);
+  private ClientProtocol beater;
   private boolean isLosing;
 
   private void start(Protocol protocol) {
     List<Endpoint> nodes = List.of(new Endpoint("127.0.0.1", 1), new Endpoint("127.0.0.1", 2));
     Transport transport = protocol == Protocol.UDP ? Transport.UDP : Transport.TCP;
-    BeaterOptions options = TestOptions.of("a", nodes, transport, SECOND, 5);
+    ProtocolOptions options = TestOptions.of("a", nodes, transport, SECOND, 5);
     var random = new SplittableRandom(1);
     beater =
         switch (protocol) {
-          case UDP -> new UdpBeater(options, recorder, random, this::onDatagram);
-          case TCP -> new TcpBeater(options, recorder, random, new Connection());
-          case HTTP -> new HttpBeater(options, recorder, random, this::onRequest);
+          case UDP -> new UdpProtocol(options, recorder, random, this::onDatagram);
+          case TCP -> new TcpProtocol(options, recorder, random, new Connection());
+          case HTTP -> new HttpProtocol(options, recorder, random, this::onRequest);
         };
     beater.onHealth(health, now);
     beater.start(now);
@@ -86,13 +86,13 @@ class ResultsOfChecksTest {
       }
     }
     byte[] sent = answer;
-    answers.add(() -> ((UdpBeater) beater).onDatagram(node, sent, sent.length, now));
+    answers.add(() -> ((UdpProtocol) beater).onDatagram(node, sent, sent.length, now));
   }
 
-  private final class Connection implements TcpBeaterActions {
+  private final class Connection implements TcpActions {
     @Override
     public void connect(int node) {
-      answers.add(() -> ((TcpBeater) beater).onConnected(now));
+      answers.add(() -> ((TcpProtocol) beater).onConnected(now));
     }
 
     @Override
@@ -105,8 +105,8 @@ class ResultsOfChecksTest {
       boolean isBeat = line.startsWith("HEARTBEAT");
       got.add(
           isBeat ? "beat" : line.startsWith("DOWN") ? "repeat" : line.replace("GONE", "failure"));
-      byte[] answer = ClientLines.of(isBeat ? "ACK" : "OK");
-      answers.add(() -> ((TcpBeater) beater).onBytes(answer, answer.length, now));
+      byte[] answer = TcpLineEncoder.of(isBeat ? "ACK" : "OK");
+      answers.add(() -> ((TcpProtocol) beater).onBytes(answer, answer.length, now));
     }
 
     @Override
@@ -121,7 +121,7 @@ class ResultsOfChecksTest {
     public void disconnect() {}
   }
 
-  private void onRequest(HttpBeater.Request request) {
+  private void onRequest(HttpProtocol.Request request) {
     String target = request.target();
     if (target.startsWith("/v1/checks/a?")) {
       got.add(target.replaceFirst(".*failed=(\\w+).*", "results $1"));
@@ -132,7 +132,7 @@ class ResultsOfChecksTest {
     } else {
       got.add("beat");
     }
-    answers.add(() -> ((HttpBeater) beater).onAnswer(new HttpBeater.Answer(200, "", 0), now));
+    answers.add(() -> ((HttpProtocol) beater).onAnswer(new HttpProtocol.Answer(200, "", 0), now));
   }
 
   /** Plays one check a second. A dot passes, and an x fails. */

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * A phone briefly goes to the background. Its old node still sends the long interval after another
- * node has registered it with the short one. Found by seed 2 of {@code ClientRun}: the client kept
- * the long interval and was declared DEAD every 30 s.
+ * node has registered it with the short one. Found by seed 2 of {@code SdkSimulation}: the client
+ * kept the long interval and was declared DEAD every 30 s.
  */
 class StaleIntervalTest {
   private static final SessionMasterSecret SECRET = SessionMasterSecret.of(new byte[16]);

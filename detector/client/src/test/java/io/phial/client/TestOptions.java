@@ -12,9 +12,9 @@ final class TestOptions {
   private TestOptions() {}
 
   /** The options of a plain client. */
-  static BeaterOptions of(
+  static ProtocolOptions of(
       String id, List<Endpoint> nodes, Transport transport, long intervalNanos, long incarnation) {
-    return new BeaterOptions(
+    return new ProtocolOptions(
         id,
         nodes,
         transport,
@@ -28,13 +28,13 @@ final class TestOptions {
         "");
   }
 
-  static BeaterOptions with(
-      BeaterOptions base,
+  static ProtocolOptions with(
+      ProtocolOptions base,
       boolean manual,
       ClientTraits usage,
       long backgroundNanosMax,
       int answerEvery) {
-    return new BeaterOptions(
+    return new ProtocolOptions(
         base.id(),
         base.nodes(),
         base.transport(),
@@ -48,8 +48,8 @@ final class TestOptions {
         base.payload());
   }
 
-  static BeaterOptions leavingInterval(BeaterOptions base) {
-    return new BeaterOptions(
+  static ProtocolOptions leavingInterval(ProtocolOptions base) {
+    return new ProtocolOptions(
         base.id(),
         base.nodes(),
         base.transport(),

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 /** Tests how TCP clients follow an interval assigned by the cluster. */
 class ToldIntervalTest {
   private static final long SECOND = 1_000_000_000L;
-  private static final BeaterOptions DECLARED =
+  private static final ProtocolOptions DECLARED =
       TestOptions.of("a", List.of(new Endpoint("127.0.0.1", 1)), Transport.TCP, SECOND, 5);
 
   private static final AtomicInteger NETWORKS = new AtomicInteger();
@@ -22,9 +22,9 @@ class ToldIntervalTest {
   private final List<String> done = new ArrayList<>();
   private long now = Long.MAX_VALUE - SECOND;
   private String network = "";
-  private TcpBeater beater = connected(DECLARED, 1);
+  private TcpProtocol protocol = connected(DECLARED, 1);
 
-  private final class Outbox implements TcpBeaterActions {
+  private final class Outbox implements TcpActions {
     @Override
     public void connect(int node) {}
 
@@ -47,34 +47,34 @@ class ToldIntervalTest {
     }
   }
 
-  private TcpBeater connected(BeaterOptions options, long seed) {
+  private TcpProtocol connected(ProtocolOptions options, long seed) {
     // Use a unique network, because probe results are shared across the process.
     network = "told " + NETWORKS.incrementAndGet();
-    beater = new TcpBeater(options, new Recorder(), new SplittableRandom(seed), new Outbox());
-    beater.start(now);
-    beater.onConnected(now);
-    return beater;
+    protocol = new TcpProtocol(options, new Recorder(), new SplittableRandom(seed), new Outbox());
+    protocol.start(now);
+    protocol.onConnected(now);
+    return protocol;
   }
 
   private void hear(String lines) {
     byte[] data = lines.getBytes(StandardCharsets.US_ASCII);
-    beater.onBytes(data, data.length, now);
+    protocol.onBytes(data, data.length, now);
   }
 
   /** Advances to the next beat, acknowledges it and returns it. */
   private String beat() {
     done.clear();
     while (done.isEmpty()) {
-      assertThat(beater.wakeAtNanos() - now).isNotNegative();
-      now = beater.wakeAtNanos();
-      beater.onWake(now);
+      assertThat(protocol.wakeAtNanos() - now).isNotNegative();
+      now = protocol.wakeAtNanos();
+      protocol.onWake(now);
     }
     hear("ACK\n");
     return done.get(0);
   }
 
   private long keptMillis() {
-    return beater.status().interval().toMillis();
+    return protocol.status().interval().toMillis();
   }
 
   @Test
@@ -98,7 +98,7 @@ class ToldIntervalTest {
     for (int client = 0; client < 2_000; client++) {
       connected(DECLARED, client);
       hear("ACK\nINTERVAL 10s\n");
-      beatsInTenth[(int) ((beater.wakeAtNanos() - now - 1) / SECOND)]++;
+      beatsInTenth[(int) ((protocol.wakeAtNanos() - now - 1) / SECOND)]++;
     }
     for (int beats : beatsInTenth) {
       assertThat(beats).isBetween(130, 270);
@@ -115,11 +115,11 @@ class ToldIntervalTest {
     beat();
     hear("INTERVAL 96s\n");
     assertThat(keptMillis()).isEqualTo(96_000);
-    beater.onDisconnected("reset", now);
+    protocol.onDisconnected("reset", now);
     done.clear();
-    now = beater.wakeAtNanos();
-    beater.onWake(now);
-    beater.onConnected(now);
+    now = protocol.wakeAtNanos();
+    protocol.onWake(now);
+    protocol.onConnected(now);
     assertThat(done)
         .containsExactly("HEARTBEAT a interval=48000ms incarnation=5 can=moved,interval");
     assertThat(keptMillis()).as("another node knows of no load").isEqualTo(48_000);
@@ -128,7 +128,7 @@ class ToldIntervalTest {
   @Test
   void shouldBeatNoMoreOftenInTheBackgroundAndAskAnewAfterIt() {
     hear("ACK\nINTERVAL 20s\n");
-    beater.background(true, now);
+    protocol.background(true, now);
     assertThat(keptMillis()).isEqualTo(20_000);
     String line = beat();
     while (line.equals("HEARTBEAT")) {
@@ -136,10 +136,10 @@ class ToldIntervalTest {
     }
     assertThat(line).isEqualTo("HEARTBEAT interval=47500ms mode=background");
     hear("INTERVAL 47500ms\n");
-    beater.background(false, now);
+    protocol.background(false, now);
     hear("INTERVAL 47500ms\n");
     done.clear();
-    beater.onWake(now);
+    protocol.onWake(now);
     assertThat(done).containsExactly("HEARTBEAT interval=1000ms mode=foreground");
     assertThat(keptMillis()).isEqualTo(1_000);
     hear("ACK\nINTERVAL 20s\n");
@@ -148,10 +148,10 @@ class ToldIntervalTest {
 
   private String reconnected() {
     done.clear();
-    beater.onDisconnected("closed by the peer", now);
-    now = beater.wakeAtNanos();
-    beater.onWake(now);
-    beater.onConnected(now);
+    protocol.onDisconnected("closed by the peer", now);
+    now = protocol.wakeAtNanos();
+    protocol.onWake(now);
+    protocol.onConnected(now);
     hear("ACK\n");
     return done.get(0);
   }
@@ -176,7 +176,7 @@ class ToldIntervalTest {
   @Test
   void shouldSayThatItIsBackInTheForegroundAlsoWhenItsIntervalStays() {
     long wish = 30 * SECOND;
-    BeaterOptions options =
+    ProtocolOptions options =
         TestOptions.with(
             TestOptions.of("a", DECLARED.nodes(), Transport.TCP, wish, 5),
             false,
@@ -185,14 +185,14 @@ class ToldIntervalTest {
             1);
     connected(options, 7);
     hear("ACK\nINTERVAL 10s\n");
-    beater.background(true, now);
+    protocol.background(true, now);
     while (keptMillis() < 30_000) {
       beat();
     }
     beat();
-    beater.background(false, now);
+    protocol.background(false, now);
     done.clear();
-    beater.onWake(now);
+    protocol.onWake(now);
     assertThat(done).hasSize(1).first().asString().endsWith(" mode=foreground");
   }
 
@@ -200,7 +200,7 @@ class ToldIntervalTest {
   @Test
   void shouldInsistOnWhatItsConnectionBearsInTheBackground() {
     hear("ACK\nINTERVAL 48s\n");
-    beater.background(true, now);
+    protocol.background(true, now);
     while (keptMillis() <= 70_000) {
       beat();
     }
@@ -215,16 +215,16 @@ class ToldIntervalTest {
   @Test
   void shouldSayThatItIsInTheBackgroundOverTheNextConnection() {
     hear("ACK\n");
-    beater.background(true, now);
+    protocol.background(true, now);
     while (keptMillis() == 1_000) {
       beat();
     }
     beat();
-    beater.onDisconnected("reset", now);
+    protocol.onDisconnected("reset", now);
     done.clear();
-    now = beater.wakeAtNanos();
-    beater.onWake(now);
-    beater.onConnected(now);
+    now = protocol.wakeAtNanos();
+    protocol.onWake(now);
+    protocol.onConnected(now);
     assertThat(done)
         .containsExactly(
             "HEARTBEAT a interval=30875ms incarnation=5 can=moved,interval mode=background");
@@ -234,8 +234,8 @@ class ToldIntervalTest {
   void shouldNotFollowWhenTheProgramBeats() {
     connected(
         TestOptions.with(DECLARED, true, DECLARED.usage(), DECLARED.backgroundNanosMax(), 1), 1);
-    beater.beat("", now);
-    beater.onConnected(now);
+    protocol.beat("", now);
+    protocol.onConnected(now);
     hear("ACK\nINTERVAL 20s\n");
     assertThat(keptMillis()).isEqualTo(1_000);
   }

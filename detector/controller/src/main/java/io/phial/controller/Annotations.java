@@ -42,7 +42,7 @@ record Annotations(
   /** These say nothing about whether somebody wants a workload watched. */
   private static final Set<String> SILENT = Set.of("ca", "config");
 
-  static Annotations of(Json workload, Json template) {
+  static Annotations of(JsonView workload, JsonView template) {
     Map<String, String> onWorkload = read(workload.at("/spec/jobTemplate"));
     onWorkload.putAll(read(workload));
     Map<String, String> all = read(template);
@@ -73,8 +73,8 @@ record Annotations(
   }
 
   /** The defaults are those of Kubernetes. The chart's admission policy has the same rule. */
-  private static long probeMillis(Json container) {
-    Json probe = container.at("/startupProbe");
+  private static long probeMillis(JsonView container) {
+    JsonView probe = container.at("/startupProbe");
     long startupSeconds =
         probe.number("/initialDelaySeconds", 0)
             + (long) probe.number("/periodSeconds", 10) * probe.number("/failureThreshold", 3);
@@ -95,7 +95,7 @@ record Annotations(
     return ClientIds.isJobTime(BeatLine.millis(text));
   }
 
-  private static Map<String, String> read(Json object) {
+  private static Map<String, String> read(JsonView object) {
     Map<String, String> own = new TreeMap<>();
     object
         .map("/metadata/annotations")

@@ -88,7 +88,8 @@ final class JobRules {
   }
 
   /** Returns all that has happened to the runs of a job, oldest first. */
-  static List<Event> events(Workload owner, List<Job> runs, Cluster cluster, long nowMillis) {
+  static List<Event> events(
+      Workload owner, List<Job> runs, KubernetesSnapshot cluster, long nowMillis) {
     List<Event> events = new ArrayList<>();
     for (Job run : runs) {
       List<Pod> pods = cluster.podsOf(run);

@@ -42,8 +42,9 @@ final class KubernetesWatch {
 
   private final KubernetesClient client;
   private final Store<Pod> pods = new Store<>("", "Pod", Pod::of);
-  private final Store<Cluster.Machine> machines = new Store<>("", "Node", Cluster.Machine::of);
-  private final Store<Cluster.Namespace> namespaces;
+  private final Store<KubernetesSnapshot.Machine> machines =
+      new Store<>("", "Node", KubernetesSnapshot.Machine::of);
+  private final Store<KubernetesSnapshot.Namespace> namespaces;
   private final Store<Job> jobs = new Store<>("batch", "Job", Job::of);
   private final List<Store<? extends Workload>> workloads = new ArrayList<>();
   private final List<Store<?>> stores = new ArrayList<>();
@@ -54,7 +55,8 @@ final class KubernetesWatch {
 
   KubernetesWatch(KubernetesClient client, boolean watchesAll) {
     this.client = client;
-    namespaces = new Store<>("", "Namespace", object -> Cluster.Namespace.of(object, watchesAll));
+    namespaces =
+        new Store<>("", "Namespace", object -> KubernetesSnapshot.Namespace.of(object, watchesAll));
     for (String kind : List.of("Deployment", "StatefulSet", "DaemonSet")) {
       workloads.add(new Store<>("apps", kind, object -> Service.of(kind, object)));
     }
@@ -75,7 +77,7 @@ final class KubernetesWatch {
    *
    * @throws IOException if the API server does not answer, or refuses
    */
-  @Nullable Cluster read(long nowMillis) throws IOException {
+  @Nullable KubernetesSnapshot read(long nowMillis) throws IOException {
     try {
       // A watch stays silent when the API server hangs, so ask it something.
       if (informers.isEmpty() || Math.abs(nowMillis - checkedAtMillis) >= CHECK_MILLIS) {
@@ -137,7 +139,7 @@ final class KubernetesWatch {
     syncedAtMillis = 0;
   }
 
-  private Cluster snapshot(long nowMillis) {
+  private KubernetesSnapshot snapshot(long nowMillis) {
     stores.forEach(
         store ->
             store.deleted.values().removeIf(one -> nowMillis - one.deletedMillis > DELETED_MILLIS));
@@ -148,11 +150,13 @@ final class KubernetesWatch {
         pods.deleted.values().stream()
             .map(Kept::value)
             .filter(pod -> pod.owner().startsWith("Job "));
-    return new Cluster(
+    return new KubernetesSnapshot(
         all,
         Stream.concat(pods.present(), ofDeletedJobs).collect(Collectors.groupingBy(Pod::owner)),
-        machines.present().collect(Collectors.toMap(Cluster.Machine::name, one -> one)),
-        namespaces.present().collect(Collectors.toMap(Cluster.Namespace::name, one -> one)),
+        machines.present().collect(Collectors.toMap(KubernetesSnapshot.Machine::name, one -> one)),
+        namespaces
+            .present()
+            .collect(Collectors.toMap(KubernetesSnapshot.Namespace::name, one -> one)),
         nowMillis - syncedAtMillis >= SETTLE_MILLIS);
   }
 
@@ -161,11 +165,11 @@ final class KubernetesWatch {
   /** The cache of one informer. The informer itself needs only each object's name and version. */
   private static final class Store<T> implements ItemStore<GenericKubernetesResource> {
     final ResourceDefinitionContext type;
-    final Function<Json, T> reader;
+    final Function<JsonView, T> reader;
     final Map<String, Kept<T>> kept = new ConcurrentHashMap<>();
     final Map<String, Kept<T>> deleted = new ConcurrentHashMap<>();
 
-    Store(String group, String kind, Function<Json, T> reader) {
+    Store(String group, String kind, Function<JsonView, T> reader) {
       this.type =
           new ResourceDefinitionContext.Builder()
               .withGroup(group)
@@ -194,7 +198,8 @@ final class KubernetesWatch {
       return bare(
           key,
           kept.put(
-              key, new Kept<>(reader.apply(Json.of(fields)), metadata.getResourceVersion(), 0)));
+              key,
+              new Kept<>(reader.apply(JsonView.of(fields)), metadata.getResourceVersion(), 0)));
     }
 
     @Override

@@ -68,11 +68,11 @@ record Pod(
     }
   }
 
-  static Pod of(Json pod) {
+  static Pod of(JsonView pod) {
     String namespace = pod.text("/metadata/namespace");
     String name = pod.text("/metadata/name");
-    Json ready = pod.condition("Ready");
-    Json scheduled = pod.condition("PodScheduled");
+    JsonView ready = pod.condition("Ready");
+    JsonView scheduled = pod.condition("PodScheduled");
     long createdMillis = pod.millis("/metadata/creationTimestamp");
     boolean isService = !ownerOf(pod).startsWith("Job ");
     Crash crash = latestCrash(pod.list("/status/containerStatuses"), name, isService);
@@ -108,7 +108,7 @@ record Pod(
   }
 
   /** Sidecars are init containers too, but they say nothing about progress. */
-  private static boolean isInitialising(Json pod) {
+  private static boolean isInitialising(JsonView pod) {
     return pod.list("/spec/initContainers").stream()
         .filter(one -> !one.has("/restartPolicy"))
         .anyMatch(
@@ -123,12 +123,12 @@ record Pod(
   }
 
   /** Returns the sidecar of a pod or a pod template. */
-  static Json agentOf(Json pod) {
+  static JsonView agentOf(JsonView pod) {
     return pod.find("/spec/initContainers", "name", AGENT);
   }
 
-  static String ownerOf(Json object) {
-    Json owner = object.find("/metadata/ownerReferences", "controller", "true");
+  static String ownerOf(JsonView object) {
+    JsonView owner = object.find("/metadata/ownerReferences", "controller", "true");
     String kind = owner.text("/kind");
     return Workload.key(
         kind.equals("ReplicaSet") ? "Deployment" : kind,
@@ -136,7 +136,8 @@ record Pod(
         PodIds.withoutHash(owner.text("/name"), object.text("/metadata/labels/pod-template-hash")));
   }
 
-  private static @Nullable Crash latestCrash(List<Json> containers, String pod, boolean mustRunOn) {
+  private static @Nullable Crash latestCrash(
+      List<JsonView> containers, String pod, boolean mustRunOn) {
     return containers.stream()
         .flatMap(
             one ->
@@ -154,7 +155,7 @@ record Pod(
         .orElse(null);
   }
 
-  private static Crash crash(Json container, Json end, String pod) {
+  private static Crash crash(JsonView container, JsonView end, String pod) {
     int code = end.number("/exitCode", 0);
     String reason = end.text("/reason");
     String message = end.text("/message");
@@ -171,19 +172,19 @@ record Pod(
   }
 
   /** The words stay the same while the kubelet alternates between trying and waiting. */
-  private static String trouble(Json pod, String name, @Nullable Crash crash) {
-    Json scheduled = pod.condition("PodScheduled");
+  private static String trouble(JsonView pod, String name, @Nullable Crash crash) {
+    JsonView scheduled = pod.condition("PodScheduled");
     if (scheduled.text("/status").equals("False")) {
       return "unschedulable: pod "
           + name
           + ": "
           + scheduled.text("/message").replaceFirst("(?s)\\.? (no new claims|preemption:).*", "");
     }
-    List<Json> containers =
+    List<JsonView> containers =
         Stream.of("/status/initContainerStatuses", "/status/containerStatuses")
             .flatMap(path -> pod.list(path).stream())
             .toList();
-    for (Json container : containers) {
+    for (JsonView container : containers) {
       String reason = container.text("/state/waiting/reason");
       if (reason.contains("Image")) {
         return "failed pull: "
@@ -217,7 +218,7 @@ record Pod(
         .orElse("not ready: pod " + name + " is " + pod.text("/status/phase"));
   }
 
-  private static String named(Json container, String pod) {
+  private static String named(JsonView container, String pod) {
     return "container " + container.text("/name") + " of pod " + pod;
   }
 

@@ -68,26 +68,26 @@ final class Reconciler {
   private static final long LINGER_MILLIS = 45_000;
 
   /** What was reported of a job. Events up to the position {@code floor} came before our time. */
-  private record Told(long floor, Set<String> events) {}
+  private record Reported(long floor, Set<String> events) {}
 
   private record Refusal(String reason, long atMillis) {}
 
   /** The requests about a namespace have failed since then, and the next waits until a time. */
-  private record Setback(String reason, long sinceMillis, long untilMillis) {}
+  private record NamespaceBackoff(String reason, long sinceMillis, long untilMillis) {}
 
   private interface Call {
     void run() throws IOException;
   }
 
-  private final Nodes nodes;
+  private final PhialApi nodes;
   private final String keyOfNodes;
   private final ServiceRules services = new ServiceRules();
   private final Map<String, Map<String, String>> stored = new HashMap<>();
-  private final Map<String, Told> told = new HashMap<>();
+  private final Map<String, Reported> told = new HashMap<>();
   private final Map<String, Refusal> refusals = new HashMap<>();
   private final Map<String, Long> unwantedSinceMillis = new HashMap<>();
   private Set<String> expectedByOthers = Set.of();
-  private final Map<String, Setback> setbacks = new HashMap<>();
+  private final Map<String, NamespaceBackoff> setbacks = new HashMap<>();
 
   /** The groups that warn of unwatched workloads. */
   private final Set<String> complaints = new HashSet<>();
@@ -100,7 +100,7 @@ final class Reconciler {
   private long sweptAtMillis;
 
   /** Takes the {@link Workload#key} of the StatefulSet in which the nodes run. */
-  Reconciler(Nodes nodes, String keyOfNodes) {
+  Reconciler(PhialApi nodes, String keyOfNodes) {
     this.nodes = nodes;
     this.keyOfNodes = keyOfNodes;
   }
@@ -110,7 +110,8 @@ final class Reconciler {
    *
    * @param hasTime ends the pass early; the next one continues
    */
-  void pass(Cluster cluster, long nowMillis, BooleanSupplier hasTime) throws IOException {
+  void pass(KubernetesSnapshot cluster, long nowMillis, BooleanSupplier hasTime)
+      throws IOException {
     if (Math.abs(nowMillis - listedAtMillis) >= LIST_MILLIS) {
       list();
       listedAtMillis = nowMillis;
@@ -131,7 +132,8 @@ final class Reconciler {
     requests = new Quota();
     hasLostNodes = false;
     // The daemons of a drained machine must be retired before their silence opens an alert.
-    boolean isDraining = cluster.machines().values().stream().anyMatch(Cluster.Machine::isCordoned);
+    boolean isDraining =
+        cluster.machines().values().stream().anyMatch(KubernetesSnapshot.Machine::isCordoned);
     if (isDraining || Math.abs(nowMillis - sweptAtMillis) >= SWEEP_MILLIS) {
       retireDeletedPods(cluster, nowMillis);
       sweptAtMillis = nowMillis;
@@ -184,11 +186,11 @@ final class Reconciler {
   }
 
   /** Returns a group for each node of Phial that a lost machine explains. */
-  private Map<String, Map<String, String>> lostNodes(Cluster cluster, long nowMillis) {
+  private Map<String, Map<String, String>> lostNodes(KubernetesSnapshot cluster, long nowMillis) {
     Map<String, Map<String, String>> groups = new TreeMap<>();
     for (Pod pod : cluster.pods().getOrDefault(keyOfNodes, List.of())) {
       String id = PodIds.LOST_NODES + pod.name();
-      Cluster.Machine machine = cluster.machineOf(pod);
+      KubernetesSnapshot.Machine machine = cluster.machineOf(pod);
       // After a long loss, Kubernetes replaces the pod once its machine is back.
       boolean isReturning =
           stored.containsKey(id)
@@ -237,7 +239,7 @@ final class Reconciler {
   }
 
   private void list() throws IOException {
-    Nodes.Listing listing = nodes.expectations();
+    PhialApi.Listing listing = nodes.expectations();
     if (!listing.isPartial()) {
       stored.clear();
     }
@@ -256,7 +258,8 @@ final class Reconciler {
   }
 
   /** Returns the workloads that should be expected now, by their ids. */
-  private Map<String, List<Workload>> wanted(Cluster cluster, Map<String, List<Job>> runs) {
+  private Map<String, List<Workload>> wanted(
+      KubernetesSnapshot cluster, Map<String, List<Job>> runs) {
     Map<String, List<Workload>> wanted = new TreeMap<>();
     // An id does not depend on whether its namesake is paused, or a job would lose its history.
     Map<String, Workload.Kind> holders = new HashMap<>();
@@ -301,7 +304,7 @@ final class Reconciler {
   private void attempt(String id, long nowMillis, Call call) throws IOException {
     String namespace = ClientIds.tenant(id);
     Refusal refusal = refusals.get(id);
-    Setback setback = setbacks.get(namespace);
+    NamespaceBackoff setback = setbacks.get(namespace);
     long before = requests.of(namespace);
     if ((refusal != null && nowMillis - refusal.atMillis <= LIST_MILLIS)
         || (setback != null && nowMillis <= setback.untilMillis)
@@ -311,15 +314,16 @@ final class Reconciler {
     try {
       call.run();
       refusals.remove(id);
-    } catch (Nodes.RefusedException | RuntimeException e) {
+    } catch (PhialApi.RefusedException | RuntimeException e) {
       refusals.put(id, new Refusal(String.valueOf(e.getMessage()), nowMillis));
     } catch (IOException e) {
       long sinceMillis = setback == null ? nowMillis : setback.sinceMillis;
       long untilMillis = nowMillis + Math.min(PAUSE_MILLIS_MAX, nowMillis - sinceMillis);
       setbacks.put(
-          namespace, new Setback(String.valueOf(e.getMessage()), sinceMillis, untilMillis));
-      boolean isSecond = hasLostNodes && e instanceof Nodes.UnreachableException;
-      hasLostNodes |= e instanceof Nodes.UnreachableException;
+          namespace,
+          new NamespaceBackoff(String.valueOf(e.getMessage()), sinceMillis, untilMillis));
+      boolean isSecond = hasLostNodes && e instanceof PhialApi.UnreachableException;
+      hasLostNodes |= e instanceof PhialApi.UnreachableException;
       if (isSecond) {
         throw e;
       }
@@ -331,7 +335,7 @@ final class Reconciler {
   }
 
   /** Returns the nodes for one request, which counts against the namespace of an id. */
-  private Nodes nodesFor(String id) {
+  private PhialApi nodesFor(String id) {
     requests.add(ClientIds.tenant(id), 1);
     return nodes;
   }
@@ -341,7 +345,7 @@ final class Reconciler {
       List<Workload> own,
       List<Service> named,
       Map<String, List<Job>> runs,
-      Cluster cluster,
+      KubernetesSnapshot cluster,
       long nowMillis)
       throws IOException {
     List<Service> group = only(Service.class, own);
@@ -369,7 +373,7 @@ final class Reconciler {
       String id,
       Workload job,
       List<Job> runs,
-      Cluster cluster,
+      KubernetesSnapshot cluster,
       Map<String, String> before,
       long nowMillis)
       throws IOException {
@@ -385,7 +389,7 @@ final class Reconciler {
             .orElse(1);
     String given = before.getOrDefault(CURSOR, "");
     long cursor = given.matches("\\d{1,15}") ? Long.parseLong(given) : lastEnd - 1;
-    Told own = told.computeIfAbsent(id, first -> new Told(cursor, new HashSet<>()));
+    Reported own = told.computeIfAbsent(id, first -> new Reported(cursor, new HashSet<>()));
     boolean isSameSchedule = before.entrySet().containsAll(options.entrySet());
     options.putAll(job.name().annotations().notes());
     options.put(CURSOR, Long.toString(cursor));
@@ -445,7 +449,7 @@ final class Reconciler {
    * A pod that fails before or while it is deleted stays DEAD, and would keep its group's alert
    * open. So would a daemon that is switched off with its drained machine.
    */
-  private void retireDeletedPods(Cluster cluster, long nowMillis) throws IOException {
+  private void retireDeletedPods(KubernetesSnapshot cluster, long nowMillis) throws IOException {
     if (stored.isEmpty()) {
       return;
     }
@@ -457,7 +461,7 @@ final class Reconciler {
     List<String> deleted = new ArrayList<>();
     List<Pod> reported = new ArrayList<>();
     List<Pod> unwatched = new ArrayList<>();
-    for (Nodes.DeadPod dead : nodes.deadPods()) {
+    for (PhialApi.DeadPod dead : nodes.deadPods()) {
       String id = dead.id();
       if (!PodIds.hasWorkload(id) || !stored.containsKey(id.substring(0, id.lastIndexOf('/')))) {
         continue;

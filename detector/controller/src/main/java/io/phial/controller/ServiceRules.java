@@ -68,7 +68,7 @@ final class ServiceRules {
   }
 
   /** The past of one group, above all the times at which its ready pods became unready. */
-  private static final class Past {
+  private static final class OutageHistory {
     /** Those that took the group below its minimum. */
     final Repeats ofGroup = new Repeats();
 
@@ -81,8 +81,8 @@ final class ServiceRules {
     boolean isNew;
 
     /** Continues the repeated outages that an earlier controller has reported. */
-    static Past of(Map<String, String> stored, List<Pod> pods, long nowMillis) {
-      Past past = new Past();
+    static OutageHistory of(Map<String, String> stored, List<Pod> pods, long nowMillis) {
+      OutageHistory past = new OutageHistory();
       String fault = stored.getOrDefault("fault", "");
       List<String> words = List.of(fault.split("[ :;]", -1));
       for (Pod pod : fault.startsWith(AlertTable.AGAIN) ? pods : List.<Pod>of()) {
@@ -132,11 +132,11 @@ final class ServiceRules {
    * @param crash the latest recent one, or empty
    * @param late what has taken too long, or empty
    */
-  private record Census(
+  private record PodSummary(
       int replicas, List<Pod> pods, List<Pod> own, String machine, String crash, String late) {}
 
   /** By the key of a group's first workload. */
-  private final Map<String, Past> pasts = new HashMap<>();
+  private final Map<String, OutageHistory> pasts = new HashMap<>();
 
   /** Since when each ready pod has been DEAD. */
   private Map<List<String>, Long> deadSinceMillis = Map.of();
@@ -161,7 +161,7 @@ final class ServiceRules {
       String id,
       List<Service> services,
       List<Service> namesakes,
-      Cluster cluster,
+      KubernetesSnapshot cluster,
       Map<String, String> stored,
       long nowMillis) {
     int min = 0;
@@ -177,7 +177,7 @@ final class ServiceRules {
     List<Pod> all = new ArrayList<>();
     List<Pod> own = new ArrayList<>();
     for (Service service : services) {
-      Census census = count(service, cluster, stored.getOrDefault("machine", ""), nowMillis);
+      PodSummary census = count(service, cluster, stored.getOrDefault("machine", ""), nowMillis);
       all.addAll(census.pods);
       own.addAll(census.own);
       wanted += census.replicas;
@@ -196,8 +196,9 @@ final class ServiceRules {
       machine = first(machine, census.machine);
     }
     int ready = ready(all);
-    Past past =
-        pasts.computeIfAbsent(services.get(0).name().key(), key -> Past.of(stored, own, nowMillis));
+    OutageHistory past =
+        pasts.computeIfAbsent(
+            services.get(0).name().key(), key -> OutageHistory.of(stored, own, nowMillis));
     if (!isGiven) {
       // The minimum follows a scale-up only as pods arrive. One that never does is a fault.
       int before = Math.max(past.reachedMin, Integer.parseInt(stored.getOrDefault("min", "1")));
@@ -234,7 +235,7 @@ final class ServiceRules {
     return options;
   }
 
-  private static long failing(Service service, Census census, long nowMillis) {
+  private static long failing(Service service, PodSummary census, long nowMillis) {
     return census.own.stream()
         .filter(
             pod -> isLate(pod, service, nowMillis) || crash(List.of(pod), nowMillis).isPresent())
@@ -244,7 +245,8 @@ final class ServiceRules {
   /**
    * Counts the pods that are starting in time, or that will when their predecessors have stopped.
    */
-  private static long coming(Service service, Census census, Cluster cluster, long nowMillis) {
+  private static long coming(
+      Service service, PodSummary census, KubernetesSnapshot cluster, long nowMillis) {
     long starting =
         census.own.stream()
             .filter(pod -> !pod.isReady() && !isLate(pod, service, nowMillis))
@@ -255,7 +257,7 @@ final class ServiceRules {
   }
 
   /** A crash may be too early to open an alert, but its pod has not recovered either. */
-  private static String furtherCrash(Census census, long nowMillis) {
+  private static String furtherCrash(PodSummary census, long nowMillis) {
     return census.own.stream()
         .filter(pod -> !pod.isReady())
         .flatMap(pod -> Stream.ofNullable(pod.crash()))
@@ -291,7 +293,10 @@ final class ServiceRules {
 
   /** Returns whether the nodes can count a group by its sidecars. */
   private boolean hasSidecars(
-      List<Service> services, List<Service> namesakes, boolean isPlain, Cluster cluster) {
+      List<Service> services,
+      List<Service> namesakes,
+      boolean isPlain,
+      KubernetesSnapshot cluster) {
     for (Service service : services) {
       List<Pod> pods = cluster.podsOf(service).stream().filter(pod -> !pod.isOver()).toList();
       if (groupsOfJobs.contains(service.name().id())
@@ -307,7 +312,8 @@ final class ServiceRules {
   }
 
   /** The nodes cannot tell the sidecars of namesakes apart, so the smallest workload counts. */
-  private static String readyForEjection(List<Pod> pods, List<Service> namesakes, Cluster cluster) {
+  private static String readyForEjection(
+      List<Pod> pods, List<Service> namesakes, KubernetesSnapshot cluster) {
     return Stream.concat(Stream.of(pods), namesakes.stream().map(cluster::podsOf))
         .filter(all -> all.stream().anyMatch(Pod::mayBeEjected))
         .map(ServiceRules::ready)
@@ -316,7 +322,8 @@ final class ServiceRules {
         .orElse("");
   }
 
-  private Census count(Service service, Cluster cluster, String machineBefore, long nowMillis) {
+  private PodSummary count(
+      Service service, KubernetesSnapshot cluster, String machineBefore, long nowMillis) {
     List<Pod> present = cluster.podsOf(service).stream().filter(pod -> !pod.isOver()).toList();
     // Daemons stay on a machine that was drained and switched off, and start again with it.
     List<Pod> pods =
@@ -327,7 +334,7 @@ final class ServiceRules {
                         || !isSwitchedOff(service, pod, cluster.machineOf(pod), nowMillis))
             .toList();
     int replicas = service.replicas() - (present.size() - pods.size());
-    Cluster.Machine before = cluster.machines().get(machineBefore);
+    KubernetesSnapshot.Machine before = cluster.machines().get(machineBefore);
     // A successor may fit only on the lost machine.
     boolean lacksRoom = before != null && (!before.isReady() || isBack(before, service, nowMillis));
     Map<Boolean, List<Pod>> byLoss =
@@ -343,7 +350,7 @@ final class ServiceRules {
     int ownReplicas = replicas - lost.size();
     // A pod may get no successor until its machine confirms that it has ended.
     for (Pod pod : cluster.podsOf(service)) {
-      Cluster.Machine machine = cluster.machineOf(pod);
+      KubernetesSnapshot.Machine machine = cluster.machineOf(pod);
       boolean isStuck =
           pod.goneByMillis() > 0
               && !pod.machine().isEmpty()
@@ -359,7 +366,7 @@ final class ServiceRules {
     List<Pod> crashed =
         Stream.concat(own.stream(), cluster.podsOf(service).stream().filter(Pod::isEvicted))
             .toList();
-    return new Census(
+    return new PodSummary(
         replicas,
         pods,
         own,
@@ -373,8 +380,9 @@ final class ServiceRules {
   }
 
   /** Returns whether a pod's machine has failed under it, or is only just back. */
-  private static boolean isLost(Pod pod, Service service, Cluster cluster, long nowMillis) {
-    Cluster.Machine machine = cluster.machineOf(pod);
+  private static boolean isLost(
+      Pod pod, Service service, KubernetesSnapshot cluster, long nowMillis) {
+    KubernetesSnapshot.Machine machine = cluster.machineOf(pod);
     boolean wasThere = pod.placedMillis() < machine.changedMillis();
     if (!machine.isReady()) {
       // A new machine gets its daemons before it is ready.
@@ -388,14 +396,15 @@ final class ServiceRules {
   }
 
   /** Returns false if a pod has worked since its machine came back, and has failed by itself. */
-  private static boolean hasFailedWith(Cluster.Machine machine, Pod pod) {
+  private static boolean hasFailedWith(KubernetesSnapshot.Machine machine, Pod pod) {
     Pod.Crash crash = pod.crash();
     long troubleMillis =
         (pod.isReady() && crash != null) ? crash.atMillis() : pod.readyChangedMillis();
     return troubleMillis < machine.changedMillis() + RETURN_MILLIS;
   }
 
-  private static boolean isBack(Cluster.Machine machine, Service service, long nowMillis) {
+  private static boolean isBack(
+      KubernetesSnapshot.Machine machine, Service service, long nowMillis) {
     return nowMillis - machine.changedMillis() < service.name().annotations().startMillis();
   }
 
@@ -412,7 +421,7 @@ final class ServiceRules {
   }
 
   /** Notes the Jobs that have sidecars. Those of a CronJob beat under its name. */
-  void onJobs(Cluster cluster) {
+  void onJobs(KubernetesSnapshot cluster) {
     groupsOfJobs =
         cluster.pods().entrySet().stream()
             .filter(
@@ -451,7 +460,7 @@ final class ServiceRules {
   }
 
   private static boolean isSwitchedOff(
-      Service service, Pod pod, Cluster.Machine machine, long nowMillis) {
+      Service service, Pod pod, KubernetesSnapshot.Machine machine, long nowMillis) {
     // The nodes find a silent machine long before Kubernetes does.
     boolean isOn = machine.isReady() && !pod.isDark();
     boolean isStarting =
@@ -460,7 +469,7 @@ final class ServiceRules {
     return isOff && service.kind() == Workload.Kind.DAEMON_SET;
   }
 
-  private static boolean isWell(Pod pod, Cluster cluster, long nowMillis) {
+  private static boolean isWell(Pod pod, KubernetesSnapshot cluster, long nowMillis) {
     return pod.isReady()
         && cluster.machineOf(pod).isReady()
         && crash(List.of(pod), nowMillis).isEmpty();
@@ -477,7 +486,7 @@ final class ServiceRules {
 
   /** Says what has taken too long, or nothing. */
   private String lateness(
-      Service service, List<Pod> pods, int replicas, Cluster cluster, long nowMillis) {
+      Service service, List<Pod> pods, int replicas, KubernetesSnapshot cluster, long nowMillis) {
     Annotations annotations = service.name().annotations();
     List<Pod> unready =
         pods.stream()

@@ -54,7 +54,7 @@ sealed interface Workload {
       Annotations annotations,
       boolean isSuspended,
       boolean isEnding) {
-    static Name of(String kind, Json object, Json template, String alias) {
+    static Name of(String kind, JsonView object, JsonView template, String alias) {
       String namespace = object.text("/metadata/namespace");
       String name = object.text("/metadata/name");
       Annotations annotations = Annotations.of(object, template);
@@ -89,9 +89,9 @@ sealed interface Workload {
     /** From this length, a pod's name no longer holds all of it. */
     private static final int CUT_NAME_CHARS = 57;
 
-    static Service of(String kind, Json object) {
-      Json template = object.at("/spec/template");
-      Json agent = Pod.agentOf(template);
+    static Service of(String kind, JsonView object) {
+      JsonView template = object.at("/spec/template");
+      JsonView agent = Pod.agentOf(template);
       String alias =
           agent.has("/name")
               ? agent.find("/env", "name", "PHIAL_AGENT_WORKLOAD").text("/value")
@@ -141,7 +141,7 @@ sealed interface Workload {
       long succeededMillis,
       boolean isActive)
       implements Workload {
-    static CronJob of(Json object) {
+    static CronJob of(JsonView object) {
       return new CronJob(
           Name.of("CronJob", object, object.at("/spec/jobTemplate/spec/template"), ""),
           Reconciler.line(object.text("/spec/schedule")),
@@ -179,9 +179,9 @@ sealed interface Workload {
       String failure,
       long deletedMillis)
       implements Workload {
-    static Job of(Json object) {
-      Json failed = object.condition("Failed");
-      Json end = failed.is("/status") ? failed : object.condition("Complete");
+    static Job of(JsonView object) {
+      JsonView failed = object.condition("Failed");
+      JsonView end = failed.is("/status") ? failed : object.condition("Complete");
       return new Job(
           Name.of("Job", object, object.at("/spec/template"), ""),
           object.text("/metadata/uid"),

@@ -1,7 +1,8 @@
 /**
  * The controller tells the nodes what Kubernetes wants and knows, through their public API. Start
- * reading at {@code Reconciler}. Only {@code Main}, {@code KubernetesWatch} and {@code HttpNodes}
- * use sockets or a clock. All times are Unix times in milliseconds, as Kubernetes reports them.
+ * reading at {@code Reconciler}. Only {@code ControllerMain}, {@code KubernetesWatch} and {@code
+ * HttpPhialApi} use sockets or a clock. All times are Unix times in milliseconds, as Kubernetes
+ * reports them.
  */
 @org.jspecify.annotations.NullMarked
 package io.phial.controller;

@@ -41,7 +41,8 @@ class KubernetesWatchTest {
               .list()
               .getItems()
               .get(0);
-      assertThat(Json.of(pod.getAdditionalProperties()).has("/spec/volumes/0/emptyDir")).isTrue();
+      assertThat(JsonView.of(pod.getAdditionalProperties()).has("/spec/volumes/0/emptyDir"))
+          .isTrue();
       String event = "{\"type\": \"ADDED\", \"object\": " + ODD + "}";
       assertThat(client.getKubernetesSerialization().unmarshal(event, WatchEvent.class).getType())
           .isEqualTo("ADDED");

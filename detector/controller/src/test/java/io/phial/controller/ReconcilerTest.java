@@ -2,7 +2,7 @@ package io.phial.controller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.controller.Cluster.Namespace;
+import io.phial.controller.KubernetesSnapshot.Namespace;
 import io.phial.controller.Workload.CronJob;
 import io.phial.controller.Workload.Job;
 import io.phial.controller.Workload.Service;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /** The objects are written as Kubernetes lists them. Time begins at midnight. */
-class ReconcilerTest implements Nodes {
+class ReconcilerTest implements PhialApi {
   private static final long MIDNIGHT = Instant.parse("2026-06-01T00:00:00Z").toEpochMilli();
   private static final YAMLMapper YAML = new YAMLMapper();
   private static final String WATCH = "phial.io/watch: 'true'";
@@ -595,7 +595,7 @@ class ReconcilerTest implements Nodes {
       String text =
           "{metadata: {namespace: %s, name: w%s, annotations: {%s}}}"
               .formatted(namespace, i, WATCH);
-      workloads.put(namespace + i, Service.of("Deployment", new Json(YAML.readTree(text))));
+      workloads.put(namespace + i, Service.of("Deployment", new JsonView(YAML.readTree(text))));
     }
   }
 
@@ -604,9 +604,10 @@ class ReconcilerTest implements Nodes {
       nowMillis += 2_000;
       var byOwner = pods.values().stream().collect(Collectors.groupingBy(Pod::owner));
       var machines =
-          Map.of("m", new Cluster.Machine("m", isMachineReady, machineMillis, isCordoned));
+          Map.of(
+              "m", new KubernetesSnapshot.Machine("m", isMachineReady, machineMillis, isCordoned));
       reconciler.pass(
-          new Cluster(
+          new KubernetesSnapshot(
               List.copyOf(workloads.values()),
               byOwner,
               machines,
@@ -625,8 +626,8 @@ class ReconcilerTest implements Nodes {
     return "'" + Instant.ofEpochMilli(nowMillis) + "'";
   }
 
-  private static Json object(String name, String metadata, String rest) {
-    return new Json(
+  private static JsonView object(String name, String metadata, String rest) {
+    return new JsonView(
         YAML.readTree(
             "{metadata: {namespace: shop, name: %s, uid: %s, %s}, %s}"
                 .formatted(name, name, metadata, rest)));

@@ -64,7 +64,7 @@ final class Recording {
     try (InputStream file = Recording.class.getResourceAsStream("/recording.jsonl")) {
       return new String(file.readAllBytes(), UTF_8)
           .lines()
-          .map(Json::parse)
+          .map(JsonView::parse)
           .map(
               line -> {
                 String kind = List.copyOf(line.node().propertyNames()).get(2);

@@ -46,17 +46,18 @@ final class SimulatedCluster {
 
   static final class Host {
     final String name;
-    Cluster.Machine object;
+    KubernetesSnapshot.Machine object;
     Cause loss;
     boolean isOff;
 
     Host(String name) {
       this.name = name;
-      object = new Cluster.Machine(name, true, 0, false);
+      object = new KubernetesSnapshot.Machine(name, true, 0, false);
     }
 
     void cordon(boolean value) {
-      object = new Cluster.Machine(name, object.isReady(), object.changedMillis(), value);
+      object =
+          new KubernetesSnapshot.Machine(name, object.isReady(), object.changedMillis(), value);
     }
   }
 
@@ -157,7 +158,7 @@ final class SimulatedCluster {
       new PriorityQueue<>(
           Comparator.comparingLong(Event::atMillis).thenComparingLong(Event::number));
   private long numbers;
-  private Cluster snapshot;
+  private KubernetesSnapshot snapshot;
 
   SimulatedCluster(Random random, long nowMillis) {
     this.random = random;
@@ -184,7 +185,7 @@ final class SimulatedCluster {
     nowMillis = millis;
   }
 
-  Cluster snapshot(boolean isSettled) {
+  KubernetesSnapshot snapshot(boolean isSettled) {
     if (snapshot == null || snapshot.isSettled() != isSettled) {
       List<Workload> workloads = new ArrayList<>(jobs.values());
       List<Pod> pods = new ArrayList<>(jobPods.values());
@@ -192,10 +193,10 @@ final class SimulatedCluster {
         workloads.add(app.object);
         app.pods.stream().filter(pod -> pod.object != null).forEach(pod -> pods.add(pod.object));
       }
-      Map<String, Cluster.Machine> machines = new HashMap<>();
+      Map<String, KubernetesSnapshot.Machine> machines = new HashMap<>();
       hosts.forEach(host -> machines.put(host.name, host.object));
       var byOwner = pods.stream().collect(Collectors.groupingBy(Pod::owner));
-      snapshot = new Cluster(workloads, byOwner, machines, Map.of(), isSettled);
+      snapshot = new KubernetesSnapshot(workloads, byOwner, machines, Map.of(), isSettled);
     }
     return snapshot;
   }
@@ -208,7 +209,7 @@ final class SimulatedCluster {
         ("{'metadata': {'namespace': 'shop', 'name': '%s', 'annotations': {'phial.io/watch': 'true'%s}},"
                 + " 'spec': {'replicas': %d, 'template': {'spec': {'containers': [{%s}]}}}, 'status': {'desiredNumberScheduled': %d}}")
             .formatted(app.name, min, replicas, probe, replicas);
-    app.object = Workload.Service.of(word(app.kind), Json.parse(json.replace('\'', '"')));
+    app.object = Workload.Service.of(word(app.kind), JsonView.parse(json.replace('\'', '"')));
   }
 
   private static String word(Kind kind) {
@@ -434,7 +435,7 @@ final class SimulatedCluster {
           .put("name", "phial-agent")
           .put("restartPolicy", "Always");
     }
-    return Pod.of(new Json(pod.set("status", status)));
+    return Pod.of(new JsonView(pod.set("status", status)));
   }
 
   private static ObjectNode metadata(ObjectNode object, String name, long createdMillis) {
@@ -460,7 +461,7 @@ final class SimulatedCluster {
             }
             ObjectNode job = status.objectNode();
             metadata(job, name, eventMillis).putObject("annotations").put("phial.io/watch", "true");
-            jobs.put(name, Workload.Job.of(new Json(job.set("status", status))));
+            jobs.put(name, Workload.Job.of(new JsonView(job.set("status", status))));
           });
     }
     after(
@@ -506,11 +507,12 @@ final class SimulatedCluster {
       after(
           step.atMillis(),
           () -> {
-            ObjectNode node = (ObjectNode) Json.parse("{}").node();
+            ObjectNode node = (ObjectNode) JsonView.parse("{}").node();
             metadata(node, host.name, 0);
             node.putObject("spec").put("unschedulable", host.object.isCordoned());
             host.object =
-                Cluster.Machine.of(new Json(node.set("status", step.replay(eventMillis, 0, 0))));
+                KubernetesSnapshot.Machine.of(
+                    new JsonView(node.set("status", step.replay(eventMillis, 0, 0))));
           });
     }
   }

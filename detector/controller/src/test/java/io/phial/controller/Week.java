@@ -11,11 +11,11 @@ import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertTable;
 import io.phial.core.alert.AlertTable.Condition;
 import io.phial.core.alert.AlertTable.Impact;
-import io.phial.core.alert.Findings;
-import io.phial.core.alert.Notifier;
-import io.phial.core.alert.Survey;
-import io.phial.core.alert.Tally;
-import io.phial.core.health.Expected;
+import io.phial.core.alert.FailureCounts;
+import io.phial.core.alert.HealthSurvey;
+import io.phial.core.alert.NotificationScheduler;
+import io.phial.core.alert.ScanResult;
+import io.phial.core.health.ExpectedSet;
 import io.phial.core.health.Health;
 import io.phial.protocol.BeatLine;
 import java.io.IOException;
@@ -34,7 +34,7 @@ import java.util.function.Predicate;
  * One random week. The real controller reads a {@link SimulatedCluster}, and the real rules of the
  * alerts read what it tells the nodes. {@link WeekRules} judges what a pager and a chat hear.
  */
-final class Week implements Nodes {
+final class Week implements PhialApi {
   static final long MINUTE = 60_000;
   private static final long MONDAY = Instant.parse("2026-06-01T00:00:00Z").toEpochMilli();
   private static final long CLOSE_AFTER = 5 * MINUTE;
@@ -49,8 +49,10 @@ final class Week implements Nodes {
   private final List<Condition> darkMachines = new ArrayList<>();
   private Reconciler reconciler = new Reconciler(this, "");
   private AlertTable table = new AlertTable(CLOSE_AFTER, true, List.of());
-  private Notifier pager = new Notifier(true, 0, true, Notifier.State.EMPTY);
-  private Notifier chat = new Notifier(false, 0, true, Notifier.State.EMPTY);
+  private NotificationScheduler pager =
+      new NotificationScheduler(true, 0, true, NotificationScheduler.State.EMPTY);
+  private NotificationScheduler chat =
+      new NotificationScheduler(false, 0, true, NotificationScheduler.State.EMPTY);
   private long passedMillis;
 
   Week(long seed) {
@@ -123,8 +125,9 @@ final class Week implements Nodes {
     rules.observe();
     table.step(survey().present(List.of()), nowMillis);
     List<Alert> alerts = table.alerts();
-    for (Notifier receiver : List.of(pager, chat)) {
-      List<Notifier.Notice> notices = receiver.poll(alerts, alert -> false, nowMillis);
+    for (NotificationScheduler receiver : List.of(pager, chat)) {
+      List<NotificationScheduler.Notification> notices =
+          receiver.poll(alerts, alert -> false, nowMillis);
       if (!notices.isEmpty()) {
         receiver.onAccepted(nowMillis);
         notices.forEach(receiver == pager ? rules::onPage : rules::onChat);
@@ -134,33 +137,33 @@ final class Week implements Nodes {
     rules.check();
   }
 
-  private Survey survey() {
+  private HealthSurvey survey() {
     AlertTable.Interest interest = table.interest();
-    Map<String, Findings.Members> members = new HashMap<>();
+    Map<String, ScanResult.Members> members = new HashMap<>();
     Map<String, Integer> live = new HashMap<>();
     for (Replica pod : cluster.sidecars.values()) {
       String group = "shop/" + pod.app.name;
       live.merge(group, pod.health.isLive() ? 1 : 0, Integer::sum);
       if (pod.health.isFailing()) {
-        var failure = new Findings.Failure(pod.id(), pod.health.name(), 0);
+        var failure = new ScanResult.Failure(pod.id(), pod.health.name(), 0);
         String machine = pod.isSilent ? pod.host.name : null;
         members.merge(
             group,
-            Findings.Members.of(failure, pod.health, true, pod.isHung, machine),
-            Findings.Members::plus);
+            ScanResult.Members.of(failure, pod.health, true, pod.isHung, machine),
+            ScanResult.Members::plus);
       }
     }
     members
         .entrySet()
         .removeIf(it -> !it.getValue().isNews() && !interest.groups().contains(it.getKey()));
-    List<Survey.Group> groups = new ArrayList<>();
+    List<HealthSurvey.Group> groups = new ArrayList<>();
     expected.forEach(
         (id, options) -> {
           if (options.containsKey("min")) {
             int count =
                 options.containsKey("live") ? number(options, "live") : live.getOrDefault(id, 0);
             var managed =
-                new Survey.Managed(
+                new HealthSurvey.Managed(
                     Reconciler.ID,
                     options.getOrDefault("fault", ""),
                     number(options, "failing"),
@@ -169,30 +172,31 @@ final class Week implements Nodes {
                     options.containsKey("live") ? -1 : number(options, "ready"),
                     BeatLine.millis(options.getOrDefault("replace-within", "2m")));
             groups.add(
-                new Survey.Group(
+                new HealthSurvey.Group(
                     id, id + "/", number(options, "min"), count, true, false, managed));
           }
         });
     Map<String, Health> watched = new HashMap<>();
-    Map<String, Findings.Explanation> reasons = new HashMap<>();
-    List<Tally.Count> failing = new ArrayList<>();
+    Map<String, ScanResult.Explanation> reasons = new HashMap<>();
+    List<FailureCounts.Count> failing = new ArrayList<>();
     for (String id : failedJobs) {
       watched.put(id, Health.RUN_FAILED);
-      reasons.put(id, new Findings.Explanation("run failed", "", "", ""));
-      failing.add(new Tally.Count(id, false, List.of(id), 0, "", false));
+      reasons.put(id, new ScanResult.Explanation("run failed", "", "", ""));
+      failing.add(new FailureCounts.Count(id, false, List.of(id), 0, "", false));
     }
-    var findings = new Findings(failing, watched, reasons, members, List.of());
-    var answer = new Survey.Answer("n", 0, cluster.nowMillis, findings, List.of(), darkMachines);
-    return new Survey(
+    var findings = new ScanResult(failing, watched, reasons, members, List.of());
+    var answer =
+        new HealthSurvey.Answer("n", 0, cluster.nowMillis, findings, List.of(), darkMachines);
+    return new HealthSurvey(
         "n",
         List.of(answer),
         List.of(),
         groups,
         List.of(),
-        Expected.NOTHING,
+        ExpectedSet.NOTHING,
         id -> false,
-        Survey.Coverage.WHOLE,
-        hasDarkMachines ? Survey.MachineWatch.AGENTS : Survey.MachineWatch.CONTROLLER);
+        HealthSurvey.Coverage.WHOLE,
+        hasDarkMachines ? HealthSurvey.MachineWatch.AGENTS : HealthSurvey.MachineWatch.CONTROLLER);
   }
 
   private static int number(Map<String, String> options, String name) {
@@ -238,8 +242,8 @@ final class Week implements Nodes {
       case "handover" -> {
         rules.log("another node evaluates");
         table = new AlertTable(CLOSE_AFTER, true, table.rows());
-        pager = new Notifier(true, 0, true, pager.state());
-        chat = new Notifier(false, 0, true, chat.state());
+        pager = new NotificationScheduler(true, 0, true, pager.state());
+        chat = new NotificationScheduler(false, 0, true, chat.state());
         rules.handedOverMillis = cluster.nowMillis;
       }
       case "succeeds", "fails" -> runJob(kind);

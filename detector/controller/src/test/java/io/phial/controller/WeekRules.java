@@ -7,8 +7,8 @@ import io.phial.controller.SimulatedCluster.App;
 import io.phial.controller.SimulatedCluster.Cause;
 import io.phial.controller.SimulatedCluster.Replica;
 import io.phial.core.alert.Alert;
-import io.phial.core.alert.Notifier.News;
-import io.phial.core.alert.Notifier.Notice;
+import io.phial.core.alert.NotificationScheduler.Notification;
+import io.phial.core.alert.NotificationScheduler.Update;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -170,7 +170,7 @@ final class WeekRules {
         });
   }
 
-  void onPage(Notice notice) {
+  void onPage(Notification notice) {
     Alert alert = notice.alert();
     String name = alert.key() + " " + alert.isWarning();
     if (notice.isRegraded()) {
@@ -178,7 +178,7 @@ final class WeekRules {
     }
     boolean isNew = !paged.containsKey(name);
     paged.compute(name, (same, before) -> alert.isOpen() ? alert : null);
-    if (notice.news() != News.REPEATED) {
+    if (notice.news() != Update.REPEATED) {
       log(
           "PAGER "
               + notice.news()
@@ -193,13 +193,13 @@ final class WeekRules {
       counts.merge("alerts", 1, Integer::sum);
       findCause(alert);
     }
-    if (isNew && !alert.isWarning() && notice.news() != News.CLOSED) {
+    if (isNew && !alert.isWarning() && notice.news() != Update.CLOSED) {
       counts.merge("critical", 1, Integer::sum);
       require(wasLow(alert, 2 * MINUTE), "critical with its minimum met", alert.subject());
     }
   }
 
-  void onChat(Notice notice) {
+  void onChat(Notification notice) {
     Alert alert = notice.alert();
     chatted.compute(alert.key(), (same, before) -> alert.isOpen() ? alert : null);
   }

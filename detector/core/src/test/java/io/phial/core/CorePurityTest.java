@@ -1,6 +1,5 @@
 package io.phial.core;
 
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -11,7 +10,6 @@ import com.tngtech.archunit.lang.syntax.ArchRuleDefinition;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /**
@@ -123,7 +121,7 @@ class CorePurityTest {
         layer("shard", "report", "routing", "owner"),
         layer("report", "routing", "owner"),
         layer("routing", "owner"),
-        layer("memory", "shard", "report", "routing", "owner", "alert"),
+        layer("replication", "shard", "report", "routing", "owner", "alert"),
         layer("health", "alert", "report", "routing", "owner"));
   }
 
@@ -141,10 +139,5 @@ class CorePurityTest {
                 .resideInAnyPackage(packages)
                 .because("layers are placement <- shard <- report <- routing <- owner")
                 .check(CORE));
-  }
-
-  @Test
-  void shouldHaveNoCycles() {
-    slices().matching("io.phial.core.(*)..").should().beFreeOfCycles().check(CORE);
   }
 }

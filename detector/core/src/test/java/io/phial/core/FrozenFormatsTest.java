@@ -6,15 +6,15 @@ import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.core.placement.Slots;
+import io.phial.core.record.ClientRecord;
+import io.phial.core.record.ClientRecordCodec;
+import io.phial.core.record.Evidence;
+import io.phial.core.record.LastVerdict;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Message;
 import io.phial.core.report.MessageCodec;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
-import io.phial.core.saved.ClientRecord;
-import io.phial.core.saved.ClientRecordCodec;
-import io.phial.core.saved.Evidence;
-import io.phial.core.saved.PastVerdict;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
 import io.phial.membership.wire.Announcement;
@@ -129,7 +129,7 @@ class FrozenFormatsTest {
               0));
     }
     for (Evidence evidence : Evidence.values()) {
-      var last = new PastVerdict(2, Verdict.DEAD, evidence, "x", 1);
+      var last = new LastVerdict(2, Verdict.DEAD, evidence, "x", 1);
       keep(
           evidence,
           new ClientRecord(

@@ -7,7 +7,7 @@ import io.phial.common.Nanos;
 import io.phial.membership.gossip.GossipOptions;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.net.GossipSeal;
-import io.phial.membership.net.LonelinessCheck;
+import io.phial.membership.net.IsolationCheck;
 import io.phial.membership.net.MisconfigurationReport;
 import io.phial.membership.net.SeedResolver;
 import io.phial.membership.wire.Announcement;
@@ -138,7 +138,7 @@ final class Joiner {
       tryStep(loop::leave);
       throw e;
     }
-    new LonelinessCheck(joined.list.self().id(), problems, System.nanoTime())
+    new IsolationCheck(joined.list.self().id(), problems, System.nanoTime())
         .start(vertx, loop, names);
   }
 
@@ -215,7 +215,7 @@ final class Joiner {
             loop.announce(now -> now.isHealthy() == isHealthy ? now : now.withHealth(isHealthy));
             isChecked.set(true);
           };
-      await(vertx.deployVerticle(new HealthWatch(check, onHealth)));
+      await(vertx.deployVerticle(new HealthCheckRunner(check, onHealth)));
     }
     return isChecked::get;
   }

@@ -37,15 +37,15 @@ final class MemberList implements GossipLoop.Listener {
   /** Gossip has skipped a snapshot after this time. */
   private static final long LATE_NANOS = 2 * GossipLoop.SNAPSHOT_NANOS;
 
-  private static final long PATIENCE_NANOS = 3 * Nanos.SECOND;
+  private static final long TIMEOUT_NANOS = 3 * Nanos.SECOND;
 
   /** When somebody first saw that no snapshot had followed this one. */
   private record Gap(long snapshotNanos, long noticedNanos) {}
 
   private final String selfId;
   private final NavigableMap<String, Member> byId = new TreeMap<>();
-  private final List<Mailbox<Member>> listeners = new ArrayList<>();
-  private final List<Mailbox<LocalStatus>> statusListeners = new ArrayList<>();
+  private final List<ListenerQueue<Member>> listeners = new ArrayList<>();
+  private final List<ListenerQueue<LocalStatus>> statusListeners = new ArrayList<>();
   private volatile List<Member> members = List.of();
   private volatile LocalStatus status = LocalStatus.MAJORITY;
   private volatile boolean isClosed;
@@ -78,7 +78,7 @@ final class MemberList implements GossipLoop.Listener {
       gap = new Gap(lastNanos, nowNanos);
       return false;
     }
-    return nowNanos - seen.noticedNanos >= PATIENCE_NANOS;
+    return nowNanos - seen.noticedNanos >= TIMEOUT_NANOS;
   }
 
   /** Tells the handlers if gossip has stopped. Its next snapshot undoes that. */
@@ -130,7 +130,7 @@ final class MemberList implements GossipLoop.Listener {
             handler.accept(new MemberEvent(member, previous));
           }
         };
-    return add(listeners, new Mailbox<>(executor, changes, byId::values));
+    return add(listeners, new ListenerQueue<>(executor, changes, byId::values));
   }
 
   private void forgetUnlisted(Map<String, Member> told) {
@@ -140,11 +140,11 @@ final class MemberList implements GossipLoop.Listener {
   }
 
   synchronized Subscription listenToStatus(Executor executor, Consumer<LocalStatus> handler) {
-    return add(statusListeners, new Mailbox<>(executor, handler, () -> List.of(status)));
+    return add(statusListeners, new ListenerQueue<>(executor, handler, () -> List.of(status)));
   }
 
-  private static <T> Subscription add(List<Mailbox<T>> all, Mailbox<T> mailbox) {
-    all.removeIf(Mailbox::isCancelled);
+  private static <T> Subscription add(List<ListenerQueue<T>> all, ListenerQueue<T> mailbox) {
+    all.removeIf(ListenerQueue::isCancelled);
     all.add(mailbox);
     mailbox.start();
     return mailbox;
@@ -165,8 +165,8 @@ final class MemberList implements GossipLoop.Listener {
       return;
     }
     snapshotNanos = System.nanoTime();
-    listeners.forEach(Mailbox::schedule);
-    statusListeners.forEach(Mailbox::schedule);
+    listeners.forEach(ListenerQueue::schedule);
+    statusListeners.forEach(ListenerQueue::schedule);
     Set<String> listed = new HashSet<>();
     for (PeerStatus peer : now.members()) {
       listed.add(peer.node().id());
@@ -205,8 +205,8 @@ final class MemberList implements GossipLoop.Listener {
   }
 
   synchronized void cancelHandlers() {
-    listeners.forEach(Mailbox::cancel);
-    statusListeners.forEach(Mailbox::cancel);
+    listeners.forEach(ListenerQueue::cancel);
+    statusListeners.forEach(ListenerQueue::cancel);
   }
 
   private static Member toMember(NodeInfo node, PeerState seen, double phi, String reason) {

@@ -300,12 +300,13 @@ class MembershipTest {
     List<Integer> present = new ArrayList<>(List.of(-1));
     Context context = vertx.getOrCreateContext();
     context.runOnContext(v -> blocker.acquireUninterruptibly());
-    Mailbox<Integer> mailbox =
-        new Mailbox<>(task -> context.runOnContext(v -> task.run()), told::add, () -> present);
-    IntStream.range(0, Mailbox.WAITING_MAX + 2).forEach(mailbox::offer);
+    ListenerQueue<Integer> mailbox =
+        new ListenerQueue<>(
+            task -> context.runOnContext(v -> task.run()), told::add, () -> present);
+    IntStream.range(0, ListenerQueue.WAITING_MAX + 2).forEach(mailbox::offer);
     blocker.release();
     until("two values", () -> told.size() >= 2);
-    assertThat(told).containsExactly(-1, Mailbox.WAITING_MAX + 1);
+    assertThat(told).containsExactly(-1, ListenerQueue.WAITING_MAX + 1);
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.netty.channel.Channel;
 import io.phial.membership.gossip.PeerEvent;
 import io.phial.membership.gossip.PeerState;
 import io.phial.membership.net.GossipLoop;
+import io.phial.node.cluster.ViewStore;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.ViewStoreKind;
 import io.phial.node.events.EventService;
@@ -11,7 +12,6 @@ import io.phial.node.events.TransitionLogger;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.sockets.OpenFileBudget;
-import io.phial.node.store.ClusterStore;
 import io.phial.node.view.ViewLifecycle;
 import io.vertx.core.Vertx;
 import org.slf4j.Logger;
@@ -24,10 +24,10 @@ final class MembershipEventHandler implements GossipLoop.Listener {
   private final Vertx vertx;
   private final NodeConfig config;
   private final MembershipSource members;
-  private final ClusterStore store;
+  private final ViewStore store;
   private final ViewLifecycle view;
   private final EventService events;
-  private final ClientMonitor clients;
+  private final NodeWiring clients;
   private volatile boolean rejoining;
   private boolean paused = true;
 
@@ -35,10 +35,10 @@ final class MembershipEventHandler implements GossipLoop.Listener {
       Vertx vertx,
       NodeConfig config,
       MembershipSource members,
-      ClusterStore store,
+      ViewStore store,
       ViewLifecycle view,
       EventService events,
-      ClientMonitor clients) {
+      NodeWiring clients) {
     this.vertx = vertx;
     this.config = config;
     this.members = members;

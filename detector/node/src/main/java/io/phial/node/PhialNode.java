@@ -4,6 +4,8 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Endpoint;
 import io.phial.membership.wire.FormatLevels;
 import io.phial.membership.wire.NodeInfo;
+import io.phial.node.admin.AdminWriter;
+import io.phial.node.admin.Revocations;
 import io.phial.node.api.AdminApi;
 import io.phial.node.api.BackupApi;
 import io.phial.node.api.HealthApi;
@@ -12,27 +14,25 @@ import io.phial.node.api.HttpApi;
 import io.phial.node.auth.AccessControl;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.SignIn;
+import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.OutboundSettings;
 import io.phial.node.config.Settings;
 import io.phial.node.config.SettingsSource;
 import io.phial.node.config.StartException;
-import io.phial.node.disk.Database;
+import io.phial.node.database.Database;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventService;
 import io.phial.node.events.Webhooks;
-import io.phial.node.expect.Changes;
-import io.phial.node.expect.Revocations;
 import io.phial.node.gossip.GossipService;
 import io.phial.node.gossip.PeerPortCheck;
-import io.phial.node.memory.Memory;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.outbound.Outbound;
+import io.phial.node.replication.ReplicatedStore;
 import io.phial.node.sockets.ClientAuthorities;
 import io.phial.node.sockets.PemFiles;
 import io.phial.node.sockets.Reloader;
-import io.phial.node.store.ClusterBackend;
 import io.phial.node.view.ViewLifecycle;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -58,9 +58,9 @@ public final class PhialNode implements NodeHandle {
   private final GossipService gossip;
   private final ClusterBackend cluster;
   private final ViewLifecycle view;
-  private final NodeMemory memory;
+  private final ReplicationWiring replicatedStore;
   private final EventService events;
-  private final ClientMonitor clients;
+  private final NodeWiring clients;
   private final Ingresses ingresses;
   private final HttpApi api;
   private final HealthApi health;
@@ -93,18 +93,21 @@ public final class PhialNode implements NodeHandle {
     gossip = new GossipService(vertx, config, meters);
     cluster = ClusterBackend.of(config, gossip::incarnation, gossip::isKnown, vertx, meters);
     view = new ViewLifecycle(vertx, config.node().id(), formats, cluster.store(), gossip);
-    memory = new NodeMemory(vertx, config, cluster, gossip, meters);
+    replicatedStore = new ReplicationWiring(vertx, config, cluster, gossip, meters);
     events =
         new EventService(
-            memory.memory, gossip::sharing, view.slots(), config.get(Settings.EVENTS_CAPACITY));
+            replicatedStore.replicatedStore,
+            gossip::sharing,
+            view.slots(),
+            config.get(Settings.EVENTS_CAPACITY));
     clients =
-        new ClientMonitor(
+        new NodeWiring(
             vertx,
             config,
             gossip,
             cluster,
             view.slots(),
-            memory,
+            replicatedStore,
             events,
             () -> info().url(),
             authenticator::problems,
@@ -143,19 +146,32 @@ public final class PhialNode implements NodeHandle {
     admin = new AdminApi(config.log().level(), view.formatLevel()::raise, clients.alerts()::test);
     admin.history(
         (action, author) ->
-            Changes.record(
-                memory.memory, "", action + " (at node " + config.node().id() + ")", author));
+            AdminWriter.record(
+                replicatedStore.replicatedStore,
+                "",
+                action + " (at node " + config.node().id() + ")",
+                author));
     api.admin(admin);
-    api.backups(new BackupApi(vertx, config.node().id(), memory.memory, memory.disk::keptSince));
+    api.backups(
+        new BackupApi(
+            vertx,
+            config.node().id(),
+            replicatedStore.replicatedStore,
+            replicatedStore.disk::keptSince));
     api.alerts(clients.alerts()::list);
     api.mutes(clients.mutes());
     api.ejections(clients.ejections()::ask);
     api.clearing(clients.clearing());
     if (authenticator instanceof AccessControl access) {
-      api.signIn(new SignIn(vertx, config, access, memory.memory));
+      api.signIn(new SignIn(vertx, config, access, replicatedStore.replicatedStore));
     }
-    api.revocations(new Revocations(memory.memory, authenticator::revoke));
-    api.history(new HistoryApi(vertx, memory.memory, memory.history, clients.availability()));
+    api.revocations(new Revocations(replicatedStore.replicatedStore, authenticator::revoke));
+    api.history(
+        new HistoryApi(
+            vertx,
+            replicatedStore.replicatedStore,
+            replicatedStore.history,
+            clients.availability()));
   }
 
   @Override
@@ -187,7 +203,7 @@ public final class PhialNode implements NodeHandle {
         .andThen(
             unique -> {
               if (unique.succeeded()) {
-                startMemory();
+                startReplication();
                 clients.startTimers();
                 ingresses.startBroker();
               }
@@ -203,17 +219,17 @@ public final class PhialNode implements NodeHandle {
             });
   }
 
-  private void startMemory() {
-    memory.start();
+  private void startReplication() {
+    replicatedStore.start();
     clients.uptime().start();
     events.start(clients::offerToOwner);
-    new Webhooks(events, memory.memory, view.slots(), gossip)
+    new Webhooks(events, replicatedStore.replicatedStore, view.slots(), gossip)
         .start(vertx, config.webhooks(), clients.status(), metrics.registry());
   }
 
   @Override
   public Future<Void> stop() {
-    memory.memory.beginToStop();
+    replicatedStore.replicatedStore.beginToStop();
     // If all nodes stop, the last one takes over nobody, so its time proves nothing.
     clients.uptime().stop();
     clients.machines().stop();
@@ -222,8 +238,8 @@ public final class PhialNode implements NodeHandle {
     ingresses.drain(clients.queries().peers());
     clients.saveNodes();
     // A timer of Vert.x would bind these steps to a loop that the last of them closes.
-    return memory
-        .memory
+    return replicatedStore
+        .replicatedStore
         .loop()
         .timer(DRAIN_NOTICE_MILLIS)
         .eventually(ingresses::leaveBroker)
@@ -238,7 +254,7 @@ public final class PhialNode implements NodeHandle {
         .eventually(clients.routing()::stop)
         // The goodbye makes the others read the store, without asking for a handover.
         .eventually(clients::whenStored)
-        .eventually(memory::leave)
+        .eventually(replicatedStore::leave)
         .eventually(gossip::leave)
         .eventually(clients::stopRecording)
         .eventually(api::stop)
@@ -280,12 +296,12 @@ public final class PhialNode implements NodeHandle {
 
   /** Returns the database, for tests that make it fail. */
   Database database() {
-    return memory.database;
+    return replicatedStore.database;
   }
 
   /** Returns the facts and the history, for tests. */
-  Memory memory() {
-    return memory.memory;
+  ReplicatedStore replicatedStore() {
+    return replicatedStore.replicatedStore;
   }
 
   @Override
@@ -339,7 +355,8 @@ public final class PhialNode implements NodeHandle {
 
   private Future<Void> join() {
     gossip.join(
-        now -> memory.memory.nodes().withMajority(now, cluster.store().memberIds()),
+        now ->
+            replicatedStore.replicatedStore.nodes().withMajority(now, cluster.store().memberIds()),
         cluster.store()::memberIds);
     return view.start(clients::onView);
   }

@@ -13,10 +13,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.phial.core.memory.Lane;
-import io.phial.core.memory.Row;
+import io.phial.core.replication.ReplicationLane;
+import io.phial.core.replication.Row;
 import io.phial.node.cli.CommandLineFixture;
-import io.phial.node.disk.Disks;
+import io.phial.node.database.Disks;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -74,7 +74,7 @@ class BackupTest {
 
   /** Returns the rows of the history that some nodes have written, as one text. */
   private static String history(PhialNode node, String writers) throws Exception {
-    await(node.memory().whenSaved());
+    await(node.replicatedStore().whenSaved());
     return Disks.ask(
         node.database(),
         "SELECT group_concat(concat_ws(' ', happened_at, kind, subject, state, details, author),"
@@ -183,7 +183,7 @@ class BackupTest {
     declareJob(node, "nightly");
     Path file = backUp(node);
     byte[] last = Files.readAllBytes(file);
-    await(node.memory().whenSaved());
+    await(node.replicatedStore().whenSaved());
     CountDownLatch end = Disks.hang(node.database());
     try {
       assertThat(phial(node, "backup", file.toString())).contains("cannot read its disk");
@@ -207,9 +207,10 @@ class BackupTest {
     for (int i = 1; i <= 5_000; i++) {
       random.nextBytes(noise);
       String details = "{\"log\":\"" + HexFormat.of().formatHex(noise) + "\"}";
-      node.memory().append(Lane.HISTORY, new Row.Text("note", "s" + i, "", details), 0);
+      node.replicatedStore()
+          .append(ReplicationLane.HISTORY, new Row.Text("note", "s" + i, "", details), 0);
       if (i % 500 == 0) {
-        await(node.memory().whenSaved());
+        await(node.replicatedStore().whenSaved());
       }
     }
     try (Socket one = startToRead(node);

@@ -37,22 +37,22 @@ class DurationOrderTest {
       textBlock =
           """
           # An alert about an overdue client leaves in time.
-          BlindPeriods.PATIENCE_NANOS + AlertTable.QUIET_MILLIS + Notifier.OVERDUE_GAP_MILLIS < BlindPeriods.ALERT_PROMISE_NANOS
+          BlindPeriods.ALERT_AFTER_NANOS + AlertTable.QUIET_MILLIS + NotificationScheduler.OVERDUE_GAP_MILLIS < BlindPeriods.ALERT_PROMISE_NANOS
           # Alertmanager hears of an alert again before it ends it.
-          Notifier.REPEAT_MILLIS < Messages.OPEN_MILLIS
+          NotificationScheduler.REPEAT_MILLIS < ReceiverMessages.OPEN_MILLIS
           # A drained machine's agent is retired before it opens an alert.
-          DarkMachineController.RETIRE_MILLIS < ClientHealth.MACHINE_NANOS_MIN
+          DarkMachineController.RETIRE_MILLIS < HealthEvaluator.MACHINE_NANOS_MIN
           # Whoever asks is still waiting when the answer comes.
           Peers.TIMEOUT_MILLIS < DiskWriter.WAIT_NANOS_MAX
-          DiskWriter.WAIT_NANOS_MAX < HttpBeater.ANSWER_MILLIS_MAX
+          DiskWriter.WAIT_NANOS_MAX < HttpProtocol.ANSWER_MILLIS_MAX
           Router.CONFIRMATION_NANOS < Report.AGE_NANOS_MAX
           ClusterQueries.PEER_TIMEOUT < NodeRequests.READ_MILLIS
           ClusterQueries.PEER_TIMEOUT < http.query-timeout
-          Changes.BEGIN_NANOS_MAX < http.query-timeout
+          AdminWriter.BEGIN_NANOS_MAX < http.query-timeout
           http.query-timeout < ApiOptions.TIMEOUT
           ExpectationsApi.FIRST_CALL_SECONDS_MAX < ApiOptions.TIMEOUT
           ClusterSummary.RELAY_AFTER_MILLIS < ClusterSummary.WAIT_MILLIS
-          UdpRegistrations.GATHER_NANOS_MAX < BeaterOptions.ACK_TIMEOUT_NANOS_MAX
+          UdpRegistrations.GATHER_NANOS_MAX < ProtocolOptions.ACK_TIMEOUT_NANOS_MAX
           # A handover ends before the next owner or the stopping node gives up.
           ClientStore.TIMINGS_MILLIS_MAX < Takeover.HANDOVER_NANOS_MAX
           PhialNode.DRAIN_NOTICE_MILLIS + ViewCoordinator.DRAIN_NANOS_MAX < node.stop-timeout
@@ -61,16 +61,16 @@ class DurationOrderTest {
           # A stalled owner stops judging before gossip can have declared it dead.
           Owner.FENCE_NANOS < member.stability
           # The pause between two ticks is no stall.
-          StallWatch.TICK_NANOS < StallWatch.STALL_NANOS
-          Memory.TICK_MILLIS < Reunions.STALL_NANOS
+          StallDetector.TICK_NANOS < StallDetector.STALL_NANOS
+          ReplicatedStore.TICK_MILLIS < PartitionRecovery.STALL_NANOS
           # Gossip does not take the close of an idle connection for a crash.
           GossipProtocol.CLOSE_NANOS_MAX < GossipLoop.IDLE_NANOS
           # The fastest client stays below its rate limit.
           SessionRateLimit.GAP_NANOS < ClientIds.INTERVAL_MILLIS_MIN
           # A client follows any delay that admission asks for.
-          Admission.RETRY_SECONDS_MAX < BeaterOptions.RETRY_AFTER_NANOS_MAX
+          AdmissionControl.RETRY_SECONDS_MAX < ProtocolOptions.RETRY_AFTER_NANOS_MAX
           # A problem stays shown until the refused client tries again.
-          IdQuotas.RETRY_MILLIS + Backoff.AFTER_REFUSAL_NANOS_MAX < IdQuotas.SHOWN_NANOS
+          ClientQuotas.RETRY_MILLIS + Backoff.AFTER_REFUSAL_NANOS_MAX < ClientQuotas.SHOWN_NANOS
           """)
   void shouldBeShorter(String shorter, String longer) throws Exception {
     assertThat(sum(shorter)).isLessThan(sum(longer));
@@ -81,7 +81,7 @@ class DurationOrderTest {
     var periods = new BlindPeriods(setting("clients.reconnect-grace").toNanos(), 0);
     assertThat(Duration.ofNanos(periods.refusal(null, 0, 0, 0).untilNanos()))
         .isGreaterThan(constant("Backoff.AFTER_REFUSAL_NANOS_MAX"))
-        .isGreaterThan(constant("TcpBeater.PAUSE_NANOS_MAX"));
+        .isGreaterThan(constant("TcpProtocol.PAUSE_NANOS_MAX"));
   }
 
   @Test

@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
-import io.phial.node.disk.Disks;
+import io.phial.node.database.Disks;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;

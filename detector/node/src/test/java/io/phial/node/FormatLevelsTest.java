@@ -10,7 +10,7 @@ import io.phial.core.placement.Slots;
 import io.phial.membership.wire.FormatLevels;
 import io.phial.node.cli.CommandLineFixture;
 import io.phial.node.config.StartException;
-import io.phial.node.disk.Disks;
+import io.phial.node.database.Disks;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

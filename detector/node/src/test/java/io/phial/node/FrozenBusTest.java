@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.alert.Alert;
-import io.phial.core.alert.Notifier;
-import io.phial.core.alert.Problem;
+import io.phial.core.alert.NodeProblem;
+import io.phial.core.alert.NotificationScheduler;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.health.Health;
-import io.phial.core.machine.DarkMachineRules;
+import io.phial.core.kubernetes.DarkMachineRules;
 import io.phial.node.api.Json;
 import io.phial.testkit.Frozen;
 import io.vertx.core.buffer.Buffer;
@@ -61,12 +61,12 @@ class FrozenBusTest {
   @Test
   void shouldKeepTheNamesOfConstants() {
     FROZEN.check("alert-kinds", List.of(Alert.Kind.values()));
-    FROZEN.check("news", List.of(Notifier.News.values()));
+    FROZEN.check("news", List.of(NotificationScheduler.Update.values()));
     FROZEN.check("alert-bases", List.of(Alert.Basis.values()));
     FROZEN.check("alert-endings", List.of(Alert.Ending.values()));
     FROZEN.check("blind-causes", List.of(BlindCause.values()));
     FROZEN.check("healths", List.of(Health.values()));
-    FROZEN.check("problem-causes", List.of(Problem.Cause.values()));
+    FROZEN.check("problem-causes", List.of(NodeProblem.Cause.values()));
     FROZEN.check("probes", List.of(DarkMachineRules.Probe.values()));
   }
 

@@ -4,7 +4,7 @@ import static io.phial.node.NodeFixture.await;
 import static io.phial.node.NodeFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.node.disk.Disks;
+import io.phial.node.database.Disks;
 import io.phial.testkit.Frozen;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
@@ -42,7 +42,7 @@ class FrozenDiskTest {
         Path.of("src/test/resources/frozen/node-0.2.0/data/phial.db"), data.resolve("phial.db"));
     String released =
         Disks.ask(data, "SELECT group_concat(sql || ';', '' ORDER BY rowid) FROM sqlite_schema");
-    String migration = Files.readString(Path.of("src/main/resources/io/phial/node/disk/1.sql"));
+    String migration = Files.readString(Path.of("src/main/resources/io/phial/node/database/1.sql"));
 
     assertThat(withoutComments(migration)).isEqualToIgnoringWhitespace(withoutComments(released));
   }

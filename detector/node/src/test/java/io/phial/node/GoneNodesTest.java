@@ -13,12 +13,12 @@ import static io.phial.node.RecoveryFixture.untilVerdict;
 import static io.phial.node.RecoveryFixture.untilWhole;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.memory.Row;
+import io.phial.core.replication.Row;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
 import io.phial.node.cli.Main;
-import io.phial.node.disk.Disks;
-import io.phial.node.memory.RememberedNodes;
+import io.phial.node.database.Disks;
+import io.phial.node.replication.QuorumMembers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -66,13 +66,13 @@ class GoneNodesTest {
 
   /** Returns a copy of a node's directory, as a power cut would leave it. */
   private Path afterPowerCut(PhialNode node, Path data) throws Exception {
-    await(node.memory().whenSaved());
+    await(node.replicatedStore().whenSaved());
     return Disks.crashCopy(node.database(), data, Files.createTempDirectory(directory, "cut"));
   }
 
   /** The majority must be there at once. A node that has stalled may still ask for a repeat. */
   private static void assertTakes(PhialNode node, String method, String path) throws Exception {
-    assertThat(node.memory().hasMajority()).as("majority").isTrue();
+    assertThat(node.replicatedStore().hasMajority()).as("majority").isTrue();
     call(node, method, path);
   }
 
@@ -88,8 +88,8 @@ class GoneNodesTest {
     second.signal("STOP");
     third.signal("STOP");
     // A node that hears nobody first doubts itself, for longer than one wait allows.
-    while (survivor.memory().hasMajority()) {
-      await(survivor.memory().loop().timer(100));
+    while (survivor.replicatedStore().hasMajority()) {
+      await(survivor.replicatedStore().loop().timer(100));
     }
     second.close();
     third.close();
@@ -168,14 +168,15 @@ class GoneNodesTest {
     String operator = issuer.issue(new Rights("bob", all, all, all, false, expiry));
     String admin = issuer.issue(new Rights("ann", List.of(), List.of(), true, expiry));
     String file = directory.resolve("phial.backup").toString();
-    node.memory().declare(new Row.Text(RememberedNodes.KIND, "n2", "", "{}"));
+    node.replicatedStore().declare(new Row.Text(QuorumMembers.KIND, "n2", "", "{}"));
 
     assertThat(phialWith(operator, node, "forget", "n2")).startsWith("1 ");
     assertThat(phialWith(operator, node, "backup", file)).startsWith("1 ").contains("admin right");
-    assertThat(node.memory().nodes().ids()).contains("n2");
+    assertThat(node.replicatedStore().nodes().ids()).contains("n2");
     assertThat(phialWith(admin, node, "backup", file)).startsWith("0 ").contains("may lack");
     assertThat(phialWith(admin, node, "forget", "n2")).startsWith("0 node n2 is gone");
-    assertThat(node.memory().nodes().whoDeclaredGone("n2")).matches("ann .token \\w{16}. at .*");
+    assertThat(node.replicatedStore().nodes().whoDeclaredGone("n2"))
+        .matches("ann .token \\w{16}. at .*");
     assertThat(phialWith(admin, node, "forget", "nightly")).contains("needs the expect right");
   }
 

@@ -10,7 +10,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
 import io.phial.node.cli.CommandLineFixture;
-import io.phial.node.disk.Disks;
+import io.phial.node.database.Disks;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

@@ -183,7 +183,9 @@ class MutesTest {
     put(node, "shop/0*?for=10ms");
     until(
         "the room of an ended mute",
-        () -> put(node, "shop/40") == 200 && node.memory().present("mute", "shop/0*") == null);
+        () ->
+            put(node, "shop/40") == 200
+                && node.replicatedStore().present("mute", "shop/0*") == null);
   }
 
   private void signIn(String token) {

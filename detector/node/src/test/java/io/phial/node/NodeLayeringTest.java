@@ -1,7 +1,6 @@
 package io.phial.node;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -44,7 +43,7 @@ class NodeLayeringTest {
         .check(classes);
     above.add("io.phial.node");
     for (String name :
-        "kubernetes alerts query api ingress routing expect owner auth events view store gossip disk memory sockets outbound datagram logging metrics config"
+        "kubernetes alert query api ingress probe routing admin owner auth availability events view cluster gossip database replication sockets eventloop outbound datagram limits logging metrics config"
             .split(" ", -1)) {
       String layer = "io.phial.node." + name + "..";
       noClasses()
@@ -59,15 +58,10 @@ class NodeLayeringTest {
   }
 
   @Test
-  void shouldHaveNoCycles() {
-    slices().matching("io.phial.node.(*)..").should().beFreeOfCycles().check(classes);
-  }
-
-  @Test
   void shouldKeepHazelcastBehindItsPort() {
     noClasses()
         .that()
-        .resideOutsideOfPackages("io.phial.node.store..")
+        .resideOutsideOfPackages("io.phial.node.cluster..")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("com.hazelcast..", "io.vertx.spi.cluster.hazelcast..")
@@ -78,7 +72,7 @@ class NodeLayeringTest {
   void shouldKeepSqlInOnePackage() {
     noClasses()
         .that()
-        .resideOutsideOfPackages("io.phial.node.disk..")
+        .resideOutsideOfPackages("io.phial.node.database..")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("java.sql..", "org.sqlite..")

@@ -11,8 +11,8 @@ import static io.phial.node.RecoveryFixture.untilVerdict;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.memory.Lane;
-import io.phial.core.memory.Row;
+import io.phial.core.replication.ReplicationLane;
+import io.phial.core.replication.Row;
 import io.phial.node.cli.CommandLineFixture;
 import io.phial.protocol.ClientIds;
 import java.net.URLEncoder;
@@ -94,16 +94,19 @@ class OddValuesTest {
       for (String kind :
           "expectation secret mute job failure unalerted alerts alert-state alert-told alert-clock webhook later"
               .split(" ", -1)) {
-        node.memory().declare(new Row.Text(kind, "bad" + i, "?", details.get(i)));
+        node.replicatedStore().declare(new Row.Text(kind, "bad" + i, "?", details.get(i)));
       }
       for (String kind : List.of("client", "node", "run", "alert")) {
-        Lane lane = List.of("client", "node").contains(kind) ? Lane.VERDICTS : Lane.HISTORY;
-        node.memory().append(lane, new Row.Text(kind, "bad" + i, "?", details.get(i)), 0);
+        ReplicationLane lane =
+            List.of("client", "node").contains(kind)
+                ? ReplicationLane.VERDICTS
+                : ReplicationLane.HISTORY;
+        node.replicatedStore().append(lane, new Row.Text(kind, "bad" + i, "?", details.get(i)), 0);
       }
     }
     String after = declareJob(node, "after");
     call(node, "PUT", "/v1/mutes/shop?for=1h&reason=upgrade");
-    await(node.memory().whenSaved());
+    await(node.replicatedStore().whenSaved());
     cluster.stopAll();
 
     PhialNode next = start("d1");

@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
-import io.phial.core.saved.Evidence;
+import io.phial.core.record.Evidence;
 import io.phial.membership.gossip.PeerState;
-import io.phial.node.api.SummaryAnswer;
+import io.phial.node.api.SummaryResponse;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -200,12 +200,12 @@ class OpenApiPropertyTest {
     assertThat(schema("Verdict").getJsonArray("enum")).containsAll(names(Verdict.values()));
     assertThat(schema("NodeState").getJsonArray("enum")).containsAll(names(PeerState.values()));
     assertThat(
-            schema("PastVerdict")
+            schema("LastVerdict")
                 .getJsonObject("properties")
                 .getJsonObject("evidence")
                 .getJsonArray("enum"))
         .containsAll(names(Evidence.values()));
-    var peer = new SummaryAnswer.Peer("n2", "ALIVE", true, 0.5, 120, 0.3, true);
+    var peer = new SummaryResponse.Peer("n2", "ALIVE", true, 0.5, 120, 0.3, true);
     assertValid(JsonSchema.of(schema("Peer")), JsonObject.mapFrom(peer));
   }
 

@@ -93,7 +93,7 @@ final class RecoveryFixture {
           }
           return judging.equals(List.of(ids))
               && !summary.path("partial").asBoolean()
-              && List.copyOf(node.memory().nodes().ids()).equals(judging)
+              && List.copyOf(node.replicatedStore().nodes().ids()).equals(judging)
               && NodeFixture.get(node, "/readyz").statusCode() == 200;
         });
   }

@@ -14,7 +14,7 @@ import io.phial.client.ConnectionStatusListener;
 import io.phial.client.Phial;
 import io.phial.client.watch.PhialWatcher;
 import io.phial.node.cli.CommandLineFixture;
-import io.phial.node.disk.Disks;
+import io.phial.node.database.Disks;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;

@@ -183,7 +183,7 @@ class SignInTest {
             "PUT /v1/clients/a/beat")) {
       assertThat(asPage(n2, change, ofReader)).as(change).isEqualTo(403);
     }
-    assertThat(n1.memory().facts("session").toString())
+    assertThat(n1.replicatedStore().facts("session").toString())
         .contains("sealed")
         .doesNotContain(admin.split("\\."))
         .doesNotContain(reader.split("\\."));

@@ -10,7 +10,7 @@ import static io.phial.common.Nanos.SECOND;
  */
 public final class ProtocolTimes {
   /** How long a client repeats a statement that the cluster has not confirmed. */
-  public static final long STATEMENT_NANOS = 10 * SECOND;
+  public static final long DURABLE_REPORT_NANOS = 10 * SECOND;
 
   /**
    * The shortest wait for an ack before a client gives up its connection. TCP retransmits after 200

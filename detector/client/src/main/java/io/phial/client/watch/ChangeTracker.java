@@ -34,7 +34,7 @@ final class ChangeTracker {
       long atMillis,
       long certainMillis,
       long takenNanos,
-      NodeJson.@Nullable Event event,
+      ResponseParser.@Nullable Event event,
       boolean isBaseline) {}
 
   private record Difference(Verdict listed, long sinceNanos, long sinceMillis) {}
@@ -56,7 +56,7 @@ final class ChangeTracker {
    *
    * @param dueNanos when the event arrived or, if it is late, should have arrived
    */
-  boolean onEvent(NodeJson.Event event, long dueNanos) {
+  boolean onEvent(ResponseParser.Event event, long dueNanos) {
     WatchedClient client = event.subject();
     if (client.verdict() == Verdict.UNKNOWN) {
       // The cluster cannot tell for now, and may return to ALIVE without an event.
@@ -102,8 +102,8 @@ final class ChangeTracker {
   }
 
   // One node's numbers stay in order even if its clock steps back. Negative ones count separately.
-  private static boolean isOvertaken(NodeJson.Event event, Last last) {
-    NodeJson.Event before = last.event;
+  private static boolean isOvertaken(ResponseParser.Event event, Last last) {
+    ResponseParser.Event before = last.event;
     if (before != null
         && before.run().equals(event.run())
         && Math.min(before.number(), event.number()) > 0) {
@@ -114,11 +114,11 @@ final class ChangeTracker {
   }
 
   // The event of a start can die with its node, and the client may end before a list shows it.
-  private boolean hasStartedUnseen(NodeJson.Event event) {
+  private boolean hasStartedUnseen(ResponseParser.Event event) {
     return hasWholeBaseline && (event.from() == Verdict.ALIVE || event.from() == Verdict.SUSPECT);
   }
 
-  private static boolean hasRestartedUnseen(NodeJson.Event event, Last last) {
+  private static boolean hasRestartedUnseen(ResponseParser.Event event, Last last) {
     return last.client.isGone()
         && event.subject().verdict() != Verdict.ALIVE
         && last.event != null
@@ -138,7 +138,7 @@ final class ChangeTracker {
    * @param nodeMillis the node's clock when the list arrived
    * @return false if another list should follow soon
    */
-  boolean onList(NodeJson.Listing list, long askedNanos, long nodeMillis) {
+  boolean onList(ResponseParser.Listing list, long askedNanos, long nodeMillis) {
     boolean isWhole = !list.partial() && !list.isTruncated();
     boolean isFirst = !hasBaseline || list.isTruncated();
     boolean knewAll = hasWholeBaseline;

@@ -41,7 +41,7 @@ final class EventStream {
     /** Called at the first connection, after a break and after a move to another node. */
     void onConnected();
 
-    void onEvent(NodeJson.Event event, long ageMillis);
+    void onEvent(ResponseParser.Event event, long ageMillis);
 
     void onMissed(OptionalLong count);
   }
@@ -175,9 +175,9 @@ final class EventStream {
     lastId = id;
     try {
       if (type.equals("missed")) {
-        receiver.onMissed(NodeJson.missed(data));
+        receiver.onMissed(ResponseParser.missed(data));
       } else if (type.equals("verdict")) {
-        NodeJson.Event event = NodeJson.event(data);
+        ResponseParser.Event event = ResponseParser.event(data);
         if (seen.add(event.run(), event.number()) && event.atMillis() >= oldestMillis) {
           pauseMillis = PAUSE_MILLIS_MIN;
           receiver.onEvent(event, nodeMillis() - event.atMillis());

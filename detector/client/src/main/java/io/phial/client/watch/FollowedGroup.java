@@ -58,7 +58,7 @@ final class FollowedGroup implements GroupListener {
     return awaitsState() || System.nanoTime() - listedNanos >= pauseNanos;
   }
 
-  void onList(NodeJson.Listing list, long askedNanos, long nodeMillis) {
+  void onList(ResponseParser.Listing list, long askedNanos, long nodeMillis) {
     listedNanos = askedNanos;
     if (thread.isBehind()) {
       tracker.postponeRepairs();

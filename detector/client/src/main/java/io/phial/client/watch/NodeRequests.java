@@ -3,7 +3,7 @@ package io.phial.client.watch;
 import static io.phial.client.access.NodeApi.encoded;
 
 import io.phial.Verdict;
-import io.phial.client.access.AccessProblems;
+import io.phial.client.access.AccessErrorText;
 import io.phial.client.access.Credentials;
 import io.phial.client.access.NodeApi;
 import io.phial.client.access.NodeList;
@@ -52,41 +52,42 @@ final class NodeRequests {
   }
 
   /** Lists a group. If it is too large, its ALIVE clients take priority. */
-  NodeJson.Listing list(String prefix, int clientsMax) throws IOException {
+  ResponseParser.Listing list(String prefix, int clientsMax) throws IOException {
     String path = "/v1/clients?limit=" + clientsMax + "&prefix=" + encoded(prefix);
     return atAnyNode(
         node -> {
-          NodeJson.Listing some = page(node, path, clientsMax);
+          ResponseParser.Listing some = page(node, path, clientsMax);
           if (!some.isTruncated()) {
             return some;
           }
-          NodeJson.Listing alive = page(node, path + "&verdict=ALIVE", clientsMax);
+          ResponseParser.Listing alive = page(node, path + "&verdict=ALIVE", clientsMax);
           Map<String, WatchedClient> merged = new LinkedHashMap<>();
           alive.clients().forEach(client -> merged.put(client.id(), client));
           some.clients().stream()
               .filter(client -> client.verdict() != Verdict.ALIVE)
               .forEach(client -> merged.putIfAbsent(client.id(), client));
           List<WatchedClient> kept = merged.values().stream().limit(clientsMax).toList();
-          return new NodeJson.Listing(
+          return new ResponseParser.Listing(
               kept, some.total(), some.partial() || alive.partial(), node.address());
         });
   }
 
-  private NodeJson.Listing page(NodeApi node, String path, int clientsMax) throws IOException {
+  private ResponseParser.Listing page(NodeApi node, String path, int clientsMax)
+      throws IOException {
     try (Response response = get(node, path, "")) {
-      return NodeJson.listing(response.body(), clientsMax, node.address());
+      return ResponseParser.listing(response.body(), clientsMax, node.address());
     }
   }
 
   /** Looks up one client. The list is empty if the client is unknown. */
-  NodeJson.Listing lookUp(String id) throws IOException {
+  ResponseParser.Listing lookUp(String id) throws IOException {
     return atAnyNode(
         node -> {
           try (Response response = get(node, "/v1/clients/" + encoded(id), "")) {
-            return new NodeJson.Listing(
-                List.of(NodeJson.client(response.body())), 1, false, node.address());
+            return new ResponseParser.Listing(
+                List.of(ResponseParser.client(response.body())), 1, false, node.address());
           } catch (FileNotFoundException e) {
-            return new NodeJson.Listing(List.of(), 0, false, node.address());
+            return new ResponseParser.Listing(List.of(), 0, false, node.address());
           }
         });
   }
@@ -113,7 +114,7 @@ final class NodeRequests {
       } catch (IOException e) {
         // A refused token explains more than a node that is down.
         failure =
-            AccessProblems.isRefusal(String.valueOf(failure.getMessage()))
+            AccessErrorText.isRefusal(String.valueOf(failure.getMessage()))
                 ? failure
                 : failure(node, e);
       }
@@ -131,7 +132,7 @@ final class NodeRequests {
   }
 
   private static IOException failure(NodeApi node, IOException cause) {
-    String text = node.address() + ": " + AccessProblems.describe(cause);
+    String text = node.address() + ": " + AccessErrorText.describe(cause);
     return cause instanceof ForbiddenException
         ? new ForbiddenException(text)
         : new IOException(text, cause);
@@ -155,10 +156,10 @@ final class NodeRequests {
         throw new FileNotFoundException("answered 404; check that this is a node's http.port");
       }
       if (status == 403) {
-        throw new ForbiddenException(AccessProblems.describe(connection));
+        throw new ForbiddenException(AccessErrorText.describe(connection));
       }
       if (status >= 300) {
-        throw new IOException(AccessProblems.describe(connection));
+        throw new IOException(AccessErrorText.describe(connection));
       }
       return new Response(
           connection, new BufferedInputStream(connection.getInputStream()), node.address());

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe. Its lock is never held during a request or a call of the user's code.
  */
 final class WatchedGroups implements EventStream.Receiver {
-  private static final long PATIENCE_NANOS = 250_000_000L;
-  private static final long FIRST_PATIENCE_NANOS = 5_000_000_000L;
+  private static final long TIMEOUT_NANOS = 250_000_000L;
+  private static final long FIRST_TIMEOUT_NANOS = 5_000_000_000L;
   private static final long RECENT_FAILURE_NANOS = 2_000_000_000L;
 
   /** Runs what callers attach to their futures, so that it cannot hold up the requests. */
@@ -41,7 +41,7 @@ final class WatchedGroups implements EventStream.Receiver {
   private final Duration ageMax;
   private final int groupsMax;
   private final int clientsMax;
-  private final Map<Query, CachedList> lists = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<Query, CachedGroupState> lists = new LinkedHashMap<>(16, 0.75f, true);
   private final Map<Query, FollowedGroup> followed = new LinkedHashMap<>();
   private final Set<String> streamed = new HashSet<>();
   private final List<Consumer<OptionalLong>> missedListeners = new ArrayList<>();
@@ -60,10 +60,10 @@ final class WatchedGroups implements EventStream.Receiver {
 
   synchronized CompletableFuture<GroupState> state(Query query) {
     checkOpen();
-    CachedList list = listOf(query);
+    CachedGroupState list = listOf(query);
     long waitNanos = 0;
     if (!list.isFresh(ageMax)) {
-      if (list.failure == null || System.nanoTime() - list.triedNanos > PATIENCE_NANOS) {
+      if (list.failure == null || System.nanoTime() - list.triedNanos > TIMEOUT_NANOS) {
         refresh(query, list);
       }
       waitNanos = list.patientUntilNanos - System.nanoTime();
@@ -77,7 +77,7 @@ final class WatchedGroups implements EventStream.Receiver {
         .thenComposeAsync(ended -> cached(query, list), COMPLETIONS);
   }
 
-  private synchronized CompletableFuture<GroupState> cached(Query query, CachedList list) {
+  private synchronized CompletableFuture<GroupState> cached(Query query, CachedGroupState list) {
     if (list.failure instanceof ForbiddenException forbidden) {
       return CompletableFuture.failedFuture(forbidden);
     } else if (list.isEmpty()) {
@@ -93,8 +93,9 @@ final class WatchedGroups implements EventStream.Receiver {
     return group == null ? null : group.tracker;
   }
 
-  private CachedList listOf(Query query) {
-    CachedList list = lists.computeIfAbsent(query, absent -> new CachedList(clientsMax));
+  private CachedGroupState listOf(Query query) {
+    CachedGroupState list =
+        lists.computeIfAbsent(query, absent -> new CachedGroupState(clientsMax));
     Iterator<Query> leastRecentFirst = lists.keySet().iterator();
     while (lists.size() > groupsMax + followed.size()) {
       if (!followed.containsKey(leastRecentFirst.next())) {
@@ -104,23 +105,23 @@ final class WatchedGroups implements EventStream.Receiver {
     return list;
   }
 
-  private void refresh(Query query, CachedList list) {
+  private void refresh(Query query, CachedGroupState list) {
     if (list.request.isDone()) {
       long nowNanos = System.nanoTime();
       boolean isAway = list.failure != null && nowNanos - list.triedNanos < RECENT_FAILURE_NANOS;
-      long patienceNanos = isAway ? 0 : PATIENCE_NANOS;
-      list.patientUntilNanos = nowNanos + (list.isEmpty() ? FIRST_PATIENCE_NANOS : patienceNanos);
+      long timeoutNanos = isAway ? 0 : TIMEOUT_NANOS;
+      list.patientUntilNanos = nowNanos + (list.isEmpty() ? FIRST_TIMEOUT_NANOS : timeoutNanos);
       list.request = new CompletableFuture<>();
       requests.execute(() -> fetch(query, list));
     }
   }
 
-  private void fetch(Query query, CachedList list) {
+  private void fetch(Query query, CachedGroupState list) {
     Exception failure = null;
     try {
       if (isWanted(list)) {
         long askedNanos = System.nanoTime();
-        NodeJson.Listing answer =
+        ResponseParser.Listing answer =
             query.isId ? nodes.lookUp(query.text) : nodes.list(query.text, clientsMax);
         onList(query, list, answer, askedNanos);
       }
@@ -135,12 +136,12 @@ final class WatchedGroups implements EventStream.Receiver {
   }
 
   // Skipping evicted lists keeps the queue of requests short while the nodes hang.
-  private synchronized boolean isWanted(CachedList list) {
+  private synchronized boolean isWanted(CachedGroupState list) {
     return lists.containsValue(list) || list.patientUntilNanos - System.nanoTime() > 0;
   }
 
   private synchronized void onList(
-      Query query, CachedList list, NodeJson.Listing answer, long askedNanos) {
+      Query query, CachedGroupState list, ResponseParser.Listing answer, long askedNanos) {
     list.update(answer, askedNanos, trackerOf(query));
     FollowedGroup group = followed.get(query);
     if (group != null && stream != null) {
@@ -222,7 +223,7 @@ final class WatchedGroups implements EventStream.Receiver {
   }
 
   @Override
-  public synchronized void onEvent(NodeJson.Event event, long ageMillis) {
+  public synchronized void onEvent(ResponseParser.Event event, long ageMillis) {
     // An event that waited in the log must not overrule the lists that were made meanwhile.
     long lateMillis = Math.max(0, ageMillis - ChangeTracker.CLOCK_SLACK_MILLIS);
     long dueNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(lateMillis);
@@ -261,7 +262,7 @@ final class WatchedGroups implements EventStream.Receiver {
     }
     WatcherStatus status = stream.status();
     // The stream goes on for the prefixes that may be read.
-    for (Map.Entry<Query, CachedList> one : lists.entrySet()) {
+    for (Map.Entry<Query, CachedGroupState> one : lists.entrySet()) {
       if (followed.containsKey(one.getKey())
           && one.getValue().failure instanceof ForbiddenException forbidden) {
         return new WatcherStatus(

@@ -37,7 +37,7 @@ class ChangeTrackerTest implements GroupListener {
 
   private void event(long at, String text) {
     tracker.onEvent(
-        new NodeJson.Event(
+        new ResponseParser.Event(
             "n" + at, 1, at * 1_000, true, Verdict.UNKNOWN, client(text), incarnation, false),
         at * SECOND);
   }
@@ -45,7 +45,7 @@ class ChangeTrackerTest implements GroupListener {
   private boolean list(long at, boolean partial, String... texts) {
     List<WatchedClient> clients = Arrays.stream(texts).map(ChangeTrackerTest::client).toList();
     return tracker.onList(
-        new NodeJson.Listing(clients, texts.length, partial, "n"), at * SECOND, at * 1_000);
+        new ResponseParser.Listing(clients, texts.length, partial, "n"), at * SECOND, at * 1_000);
   }
 
   @Test
@@ -98,7 +98,7 @@ class ChangeTrackerTest implements GroupListener {
     list(0, false, "a DEAD");
     for (int run = 2; run <= 4; run++) {
       var failed =
-          new NodeJson.Event(
+          new ResponseParser.Event(
               "n", run, run * 1_000L, true, Verdict.DEAD, client("a DEAD"), run, false);
       tracker.onEvent(failed, run * SECOND);
     }
@@ -123,7 +123,8 @@ class ChangeTrackerTest implements GroupListener {
   void shouldReportAStartThatDiedWithItsNode(Verdict from, Verdict to) {
     list(0, false);
     tracker.onEvent(
-        new NodeJson.Event("n", 1, 5_000, true, from, client("a " + to), 1, false), 5 * SECOND);
+        new ResponseParser.Event("n", 1, 5_000, true, from, client("a " + to), 1, false),
+        5 * SECOND);
     assertThat(reported).containsExactly("a ALIVE?", "a " + to);
   }
 
@@ -131,7 +132,7 @@ class ChangeTrackerTest implements GroupListener {
   void shouldInventNoStartForAClientThatTheFirstListMayHaveLacked() {
     list(0, true);
     tracker.onEvent(
-        new NodeJson.Event("n", 1, 5_000, true, Verdict.ALIVE, client("a DEAD"), 1, false),
+        new ResponseParser.Event("n", 1, 5_000, true, Verdict.ALIVE, client("a DEAD"), 1, false),
         5 * SECOND);
     assertThat(reported).containsExactly("a DEAD");
   }

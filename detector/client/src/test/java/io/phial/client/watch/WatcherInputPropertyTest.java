@@ -29,12 +29,13 @@ class WatcherInputPropertyTest {
     byte[] input = new Fuzz(seed).bytes(VALID);
     Fuzz.check(
         input,
-        bytes -> NodeJson.listing(new ByteArrayInputStream(bytes), 9, "n1"),
+        bytes -> ResponseParser.listing(new ByteArrayInputStream(bytes), 9, "n1"),
         IOException.class);
-    Fuzz.check(input, bytes -> NodeJson.client(new ByteArrayInputStream(bytes)), IOException.class);
+    Fuzz.check(
+        input, bytes -> ResponseParser.client(new ByteArrayInputStream(bytes)), IOException.class);
     Fuzz.check(
         input,
-        bytes -> NodeJson.event(new String(bytes, StandardCharsets.UTF_8)),
+        bytes -> ResponseParser.event(new String(bytes, StandardCharsets.UTF_8)),
         IOException.class);
   }
 

@@ -151,7 +151,7 @@ public record Alert(
     String why =
         ids.isEmpty()
             ? "many clients have failed, perhaps also yours"
-            : AlertTable.foldReason(ids.size());
+            : AlertTable.groupedReason(ids.size());
     return new Alert(
         key,
         kind,

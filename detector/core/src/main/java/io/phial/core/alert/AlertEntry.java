@@ -4,8 +4,8 @@ import io.phial.core.alert.Alert.Basis;
 import io.phial.core.alert.Alert.Ending;
 import io.phial.core.alert.Alert.Kind;
 import io.phial.core.alert.AlertTable.Impact;
-import io.phial.core.alert.AlertTable.Row;
-import io.phial.core.alert.Findings.Explanation;
+import io.phial.core.alert.AlertTable.SavedAlert;
+import io.phial.core.alert.ScanResult.Explanation;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.PodIds;
@@ -38,7 +38,7 @@ final class AlertEntry {
   long openedAtMillis;
   long beganAtMillis;
   long dueAtMillis = Long.MAX_VALUE;
-  long patienceMillis = Long.MAX_VALUE;
+  long pendingMillis = Long.MAX_VALUE;
   long steadyAtMillis;
   long unlistedAtMillis;
   long doubtedAtMillis;
@@ -49,7 +49,7 @@ final class AlertEntry {
   boolean hasOtherCause;
   boolean hasBeenWell;
   @Nullable Incident incident;
-  boolean mayFold;
+  boolean mayGroup;
   boolean isRepeated;
 
   /** Whether the controller has said that its machine is lost. */
@@ -82,12 +82,12 @@ final class AlertEntry {
     this.key = key;
     this.kind = kind;
     this.subject = subject;
-    this.share = Tenants.shareOf(subject);
+    this.share = AlertGrouping.shareOf(subject);
     isWarning = kind == Kind.CERTIFICATE;
     machine = kind == Kind.MACHINE ? subject.substring(ClientIds.MACHINES.length()) : null;
   }
 
-  AlertEntry(Row row) {
+  AlertEntry(SavedAlert row) {
     this(row.alert().key(), row.alert().kind(), row.alert().subject());
     clients.addAll(row.clients());
     examples = row.alert().examples();
@@ -114,7 +114,7 @@ final class AlertEntry {
     incident = row.incident();
   }
 
-  boolean isHidden() {
+  boolean isPending() {
     return openedAtMillis == 0;
   }
 
@@ -129,7 +129,7 @@ final class AlertEntry {
     if (other.kind == Kind.MACHINE || other.isWitnessed) {
       return false;
     } else if (other.subject.equals(subject)) {
-      return other.isHidden();
+      return other.isPending();
     }
     List<String> hit = members.stream().map(Alert.Member::id).toList();
     if (other.kind.isAboutPhial()) {
@@ -141,7 +141,7 @@ final class AlertEntry {
       return other.mayBeCovered() && isNamed(other.impact.machine());
     }
     // A tenant can claim that a machine is lost. That must not hide the clients of others.
-    return other.isHidden()
+    return other.isPending()
         && Objects.equals(machine, other.machine)
         && (!key.startsWith(AlertTable.LOST) || other.subject.startsWith("_"));
   }
@@ -155,12 +155,12 @@ final class AlertEntry {
 
   /** Returns whether it is no news yet. A node on a dark machine opens alerts that never are. */
   boolean mayBeCovered() {
-    return isHidden() || basis == Basis.UNCONFIRMED;
+    return isPending() || basis == Basis.UNCONFIRMED;
   }
 
   /** Returns whether it has been below its minimum for long enough to be critical. */
   boolean hasWaited(long nowMillis) {
-    return !isWarning && (!isHidden() || dueAtMillis <= nowMillis);
+    return !isWarning && (!isPending() || dueAtMillis <= nowMillis);
   }
 
   boolean isGraded() {
@@ -173,13 +173,13 @@ final class AlertEntry {
    */
   boolean isToldByGroup(long nowMillis) {
     boolean goesOn = isFailing && nowMillis - namedAtMillis > AlertTable.QUIET_MILLIS;
-    return isHidden() && isWarning && namedAtMillis != 0 && !goesOn;
+    return isPending() && isWarning && namedAtMillis != 0 && !goesOn;
   }
 
   /** Returns whether its one client has recovered, so that any failed check renews the wait. */
   boolean awaitsSteadyClient() {
     return kind == Kind.CLIENT
-        && !isHidden()
+        && !isPending()
         && !isRetired
         && clients.isEmpty()
         && ending == Ending.RECOVERED
@@ -216,8 +216,9 @@ final class AlertEntry {
     return this;
   }
 
-  Row row(long closedAtMillis) {
-    String prefix = kind == Kind.GROUP || kind == Kind.MANY ? subject : Tenants.groupOf(subject);
+  SavedAlert row(long closedAtMillis) {
+    String prefix =
+        kind == Kind.GROUP || kind == Kind.MANY ? subject : AlertGrouping.groupOf(subject);
     String group = kind.isAboutPhial() ? "" : prefix.replaceFirst("/$", "");
     var alert =
         new Alert(
@@ -238,7 +239,7 @@ final class AlertEntry {
             basis,
             ending);
     List<String> own = closedAtMillis == 0 ? List.copyOf(clients) : List.of();
-    return new Row(
+    return new SavedAlert(
         alert,
         own,
         dueAtMillis,
@@ -247,7 +248,7 @@ final class AlertEntry {
         isRetired,
         beganAtMillis,
         doubtedAtMillis,
-        isWitnessed && isHidden(),
+        isWitnessed && isPending(),
         endedAtMillis,
         hasRelapsed,
         hasOtherCause,

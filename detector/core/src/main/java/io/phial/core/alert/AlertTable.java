@@ -6,8 +6,8 @@ import io.phial.common.Quota;
 import io.phial.core.alert.Alert.Basis;
 import io.phial.core.alert.Alert.Ending;
 import io.phial.core.alert.Alert.Kind;
-import io.phial.core.alert.Findings.Explanation;
-import io.phial.core.alert.Survey.Coverage;
+import io.phial.core.alert.HealthSurvey.Coverage;
+import io.phial.core.alert.ScanResult.Explanation;
 import io.phial.core.health.Health;
 import io.phial.protocol.ClientIds;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AlertTable {
   /** This many clients of one group that fail together get one alert. */
-  static final int FOLD_MIN = 10;
+  static final int GROUPED_MIN = 10;
 
   /** New alerts open after this time without a further one, or after the longest wait. */
   static final long QUIET_MILLIS = 3_000;
@@ -121,7 +121,7 @@ public final class AlertTable {
    * bound their number.
    *
    * @param blindNodes for blind time, the nodes that have it
-   * @param patienceMillis how long it must last before its alert opens
+   * @param pendingMillis how long it must last before its alert opens
    * @param beganAgoMillis when its cause began; 0 if that is known only from finding it
    * @param endedAgoMillis when its cause ended; 0 while that goes on
    */
@@ -133,7 +133,7 @@ public final class AlertTable {
       String reason,
       List<Alert.Member> members,
       List<String> blindNodes,
-      long patienceMillis,
+      long pendingMillis,
       long beganAgoMillis,
       long endedAgoMillis,
       Impact impact) {
@@ -150,7 +150,7 @@ public final class AlertTable {
         int count,
         String reason,
         List<Alert.Member> members,
-        long patienceMillis) {
+        long pendingMillis) {
       this(
           key,
           kind,
@@ -159,7 +159,7 @@ public final class AlertTable {
           reason,
           members,
           List.of(),
-          patienceMillis,
+          pendingMillis,
           0,
           0,
           Impact.CRITICAL);
@@ -183,7 +183,7 @@ public final class AlertTable {
           reason,
           members,
           blindNodes,
-          patienceMillis,
+          pendingMillis,
           beganMillis,
           endedMillis,
           other);
@@ -191,13 +191,13 @@ public final class AlertTable {
 
     /** Creates a condition that names no members. */
     public Condition(
-        String key, Kind kind, String subject, int count, String reason, long patienceMillis) {
-      this(key, kind, subject, count, reason, List.of(), patienceMillis);
+        String key, Kind kind, String subject, int count, String reason, long pendingMillis) {
+      this(key, kind, subject, count, reason, List.of(), pendingMillis);
     }
 
     /** Returns the condition of a lost node. Its alert stays until the node is seen well. */
-    public static Condition lostNode(String id, String reason, long patienceMillis) {
-      return new Condition(Alert.NODE + id, Kind.PHIAL, id, 0, reason, patienceMillis);
+    public static Condition lostNode(String id, String reason, long pendingMillis) {
+      return new Condition(Alert.NODE + id, Kind.PHIAL, id, 0, reason, pendingMillis);
     }
   }
 
@@ -209,8 +209,8 @@ public final class AlertTable {
    * @param hasMinimum whether a group with a minimum covers an id
    * @param isRemoved whether an id is that of a machine that no longer exists
    */
-  public record Present(
-      Findings clients,
+  public record Input(
+      ScanResult clients,
       List<Condition> conditions,
       List<Condition> metGroups,
       Set<String> wellNodes,
@@ -254,7 +254,7 @@ public final class AlertTable {
    * @param hasOtherCause true if its subject has also failed without being down, as in a crash loop
    * @param incident null unless it has been measured since its subject was last found well
    */
-  public record Row(
+  public record SavedAlert(
       Alert alert,
       List<String> clients,
       long dueAtMillis,
@@ -289,7 +289,7 @@ public final class AlertTable {
     /**
      * Returns a copy that ends at once unless it is confirmed, because another node has closed it.
      */
-    public Row outdated() {
+    public SavedAlert outdated() {
       AlertEntry entry = new AlertEntry(this);
       entry.basis = Basis.UNCONFIRMED;
       entry.ending = Ending.OUTDATED;
@@ -297,7 +297,7 @@ public final class AlertTable {
     }
 
     /** Returns a copy that is closed, and news only to a receiver that takes it for open. */
-    public Row ended() {
+    public SavedAlert ended() {
       return new AlertEntry(outdated())
           .row(alert.isOpen() ? alert.openedAtMillis() : alert.closedAtMillis());
     }
@@ -313,7 +313,7 @@ public final class AlertTable {
   }
 
   private final long steadyMillis;
-  private final Severities severities;
+  private final SeverityRules severities;
   private final boolean areTenantsApart;
   private final Map<String, AlertEntry> entries = new LinkedHashMap<>();
   private final Quota alertsUsed = new Quota();
@@ -322,7 +322,7 @@ public final class AlertTable {
   /** When each tenant last had a new failure, for those that had one a moment ago. */
   private final Map<String, Long> newsAtMillis = new HashMap<>();
 
-  private final List<Row> closed = new ArrayList<>();
+  private final List<SavedAlert> closed = new ArrayList<>();
 
   /** When the alerts closed that would count as a relapse if they opened again, by key. */
   private final Map<String, Long> closedAtMillis = new HashMap<>();
@@ -337,11 +337,11 @@ public final class AlertTable {
    *     relapsed. A new alert within this time of the last one is a relapse too.
    * @param areTenantsApart true if a new alert waits only for further ones of its own tenant
    */
-  public AlertTable(long steadyMillis, boolean areTenantsApart, List<Row> rows) {
+  public AlertTable(long steadyMillis, boolean areTenantsApart, List<SavedAlert> rows) {
     this.areTenantsApart = areTenantsApart;
     this.steadyMillis = steadyMillis;
-    this.severities = new Severities(steadyMillis);
-    for (Row row : rows) {
+    this.severities = new SeverityRules(steadyMillis);
+    for (SavedAlert row : rows) {
       if (row.alert.isOpen()) {
         AlertEntry entry = new AlertEntry(row);
         entries.put(entry.key, entry);
@@ -353,13 +353,16 @@ public final class AlertTable {
   }
 
   /** Returns the hidden, open and closed alerts. */
-  public List<Row> rows() {
+  public List<SavedAlert> rows() {
     return Stream.concat(closed.stream(), entries.values().stream().map(e -> e.row(0))).toList();
   }
 
   /** Returns the open and the closed alerts. */
   public List<Alert> alerts() {
-    return rows().stream().map(Row::alert).filter(alert -> alert.openedAtMillis() != 0).toList();
+    return rows().stream()
+        .map(SavedAlert::alert)
+        .filter(alert -> alert.openedAtMillis() != 0)
+        .toList();
   }
 
   private Set<String> watched() {
@@ -384,7 +387,7 @@ public final class AlertTable {
     return new Interest(
         watched,
         toExplain,
-        new HashSet<>(FairShares.keep(groups, Tenants::shareOf, NAMING_GROUPS_MAX)));
+        new HashSet<>(FairShares.keep(groups, AlertGrouping::shareOf, NAMING_GROUPS_MAX)));
   }
 
   /**
@@ -392,7 +395,7 @@ public final class AlertTable {
    */
   public void retire(Collection<String> keys, String client, long nowMillis) {
     for (AlertEntry entry : entries.values()) {
-      if (keys.contains(entry.key) && !entry.isHidden()) {
+      if (keys.contains(entry.key) && !entry.isPending()) {
         entry.isRetired = true;
         // The goodbye that retires a DEAD client may have come first.
         entry.ending = entry.ending == Ending.LEFT ? Ending.FORGOTTEN : entry.ending;
@@ -411,12 +414,12 @@ public final class AlertTable {
   }
 
   /** Takes the incident that the history shows for a row, unless its alert has moved on. */
-  public void onMeasured(Row row, Incident incident) {
+  public void onMeasured(SavedAlert row, Incident incident) {
     AlertEntry entry = entries.get(row.alert.key());
     if (entry == null || entry.openedAtMillis != row.alert.openedAtMillis()) {
       return;
     }
-    if (entry.isHidden()) {
+    if (entry.isPending()) {
       entry.downSinceMillis = incident.fromMillis();
       return;
     }
@@ -446,7 +449,7 @@ public final class AlertTable {
   }
 
   /** Applies the present state, as found for {@link #interest}. Call about once a second. */
-  public void step(Present present, long nowMillis) {
+  public void step(Input present, long nowMillis) {
     Map<String, Condition> metGroups = new HashMap<>();
     present.metGroups.forEach(met -> metGroups.put(met.key, met));
     noteCoverage(present, nowMillis);
@@ -471,7 +474,7 @@ public final class AlertTable {
     List.copyOf(entries.values()).forEach(stage);
   }
 
-  private void noteCoverage(Present present, long nowMillis) {
+  private void noteCoverage(Input present, long nowMillis) {
     if (present.coverage == Coverage.MINORITY) {
       wholeAtMillis = 0;
     } else if (!present.isPartial()) {
@@ -480,7 +483,7 @@ public final class AlertTable {
   }
 
   /** Gives each condition an alert, which stays hidden for the condition's patience. */
-  private void admitConditions(Present present, long nowMillis) {
+  private void admitConditions(Input present, long nowMillis) {
     for (Condition condition : present.conditions) {
       AlertEntry entry = entry(condition.key, condition.kind, condition.subject);
       if (entry.kind == Kind.GROUP && entry.steadyAtMillis != 0 && present.isPartial()) {
@@ -504,9 +507,9 @@ public final class AlertTable {
       entry.isMilder =
           entry.kind == Kind.GROUP
               && !present.isPartial()
-              && condition.patienceMillis > entry.patienceMillis;
-      entry.patienceMillis = condition.patienceMillis;
-      if (entry.isHidden()) {
+              && condition.pendingMillis > entry.pendingMillis;
+      entry.pendingMillis = condition.pendingMillis;
+      if (entry.isPending()) {
         if (entry.impactBefore.isMachineLost && entry.impact.machine.isEmpty()) {
           // What its machine no longer explains is a new cause.
           entry.beganAtMillis = nowMillis;
@@ -516,8 +519,8 @@ public final class AlertTable {
             orNow(entry.beganAtMillis, Math.max(1, nowMillis - condition.beganAgoMillis));
         entry.dueAtMillis =
             entry.isMilder
-                ? entry.beganAtMillis + condition.patienceMillis
-                : Math.min(entry.dueAtMillis, nowMillis + condition.patienceMillis);
+                ? entry.beganAtMillis + condition.pendingMillis
+                : Math.min(entry.dueAtMillis, nowMillis + condition.pendingMillis);
       }
     }
   }
@@ -545,7 +548,7 @@ public final class AlertTable {
                   .filter(entry -> entry.isNamed(name))
                   .max(
                       Comparator.comparing((AlertEntry it) -> it.isFound)
-                          .thenComparing(it -> !it.isHidden()))
+                          .thenComparing(it -> !it.isPending()))
                   .orElseGet(() -> entry(LOST + name, Kind.MACHINE, ClientIds.MACHINES + name));
           if (machine.key.startsWith(LOST)) {
             machine.count = 1;
@@ -558,8 +561,9 @@ public final class AlertTable {
           machine.isKnownLost = isKnown;
           machine.isFound = true;
           machine.isFailing = true;
-          if (machine.isHidden()) {
-            machine.dueAtMillis = Math.min(machine.dueAtMillis, nowMillis + Survey.CAUSE_MILLIS);
+          if (machine.isPending()) {
+            machine.dueAtMillis =
+                Math.min(machine.dueAtMillis, nowMillis + HealthSurvey.CAUSE_MILLIS);
           }
         });
     forEach(this::nameOnItsMachine);
@@ -580,7 +584,7 @@ public final class AlertTable {
         entries.values().stream().filter(e -> e.kind == Kind.MACHINE).toList();
     Set<String> named = new HashSet<>();
     for (AlertEntry group : entries.values()) {
-      if (group.kind == Kind.GROUP && group.isFailing && !group.isHidden()) {
+      if (group.kind == Kind.GROUP && group.isFailing && !group.isPending()) {
         group.members.forEach(member -> named.add(member.id()));
       }
     }
@@ -594,10 +598,10 @@ public final class AlertTable {
   /**
    * Drops a hidden alert whose cause has passed. Clients that are back have failed all the same.
    */
-  private void dropIfPassed(AlertEntry entry, Present present, boolean isMet, long nowMillis) {
+  private void dropIfPassed(AlertEntry entry, Input present, boolean isMet, long nowMillis) {
     // A group that could not be counted keeps its wait, or recurring trouble would hide it.
     boolean isUncounted = entry.kind == Kind.GROUP && present.isPartial() && !isMet;
-    if (!entry.isHidden()) {
+    if (!entry.isPending()) {
       return;
     } else if (entry.kind.isAboutClients() && !(entry.isExplained && entry.clients.isEmpty())) {
       entry.dueAtMillis = Math.min(entry.dueAtMillis, nowMillis);
@@ -618,14 +622,15 @@ public final class AlertTable {
   }
 
   /** Bounds the closed alerts about clients. Any other has a source that bounds it. */
-  private void trimClosed(Present present) {
+  private void trimClosed(Input present) {
     if (present.coverage != Coverage.MINORITY) {
       closed.replaceAll(AlertTable::unconfirmedIfCutOff);
     }
-    List<Row> ofClients = closed.stream().filter(row -> row.alert.kind().isAboutClients()).toList();
+    List<SavedAlert> ofClients =
+        closed.stream().filter(row -> row.alert.kind().isAboutClients()).toList();
     closed.removeIf(row -> row.alert.kind().isAboutClients());
     closed.addAll(
-        FairShares.keep(ofClients, row -> Tenants.shareOf(row.alert.subject()), CLOSED_MAX));
+        FairShares.keep(ofClients, row -> AlertGrouping.shareOf(row.alert.subject()), CLOSED_MAX));
   }
 
   private static long orNow(long beforeMillis, long nowMillis) {
@@ -635,7 +640,7 @@ public final class AlertTable {
   /**
    * Watches a client again that has failed, or has failed a check, before its alert could close.
    */
-  private void resume(AlertEntry entry, Present present, long nowMillis) {
+  private void resume(AlertEntry entry, Input present, long nowMillis) {
     Health health =
         entry.awaitsSteadyClient() ? present.clients.watched().get(entry.subject) : null;
     if (health != null && (health.isFailing() || health == Health.UNSTEADY)) {
@@ -651,7 +656,7 @@ public final class AlertTable {
   }
 
   /** Lets go of the clients that are well, or that nobody waits for. */
-  private void follow(AlertEntry entry, Present present) {
+  private void follow(AlertEntry entry, Input present) {
     entry.isFound = false;
     entry.isFailing = false;
     entry.unnamed = 0;
@@ -682,13 +687,13 @@ public final class AlertTable {
     }
     if (entry.isFailing) {
       // An open warning may become an alert, but not the other way round.
-      entry.isWarning = areAllMembers && (entry.isWarning || entry.isHidden());
+      entry.isWarning = areAllMembers && (entry.isWarning || entry.isPending());
     }
   }
 
   /** Returns why nobody waits for a client any longer, or null. Its health is null if unlisted. */
   private static @Nullable Ending endingOf(
-      String id, @Nullable Health health, AlertEntry entry, Present present) {
+      String id, @Nullable Health health, AlertEntry entry, Input present) {
     if (health == Health.WELL) {
       return Ending.RECOVERED;
     } else if (health != null && health != Health.LEFT) {
@@ -704,16 +709,16 @@ public final class AlertTable {
   }
 
   /** Doubts what a minority finds, until the whole cluster finds it too. */
-  private void weigh(AlertEntry entry, Present present, long nowMillis) {
+  private void weigh(AlertEntry entry, Input present, long nowMillis) {
     if (entry.isWitnessed) {
       entry.basis = Basis.CONFIRMED;
-    } else if (entry.isExplained && !entry.isHidden()) {
+    } else if (entry.isExplained && !entry.isPending()) {
       entry.basis = Basis.UNCONFIRMED;
     } else if (present.coverage == Coverage.MINORITY) {
       // A client that a majority has found failing has failed, whatever happens before its alert
       // opens.
       boolean wasFound = entry.kind == Kind.CLIENT && entry.beganAtMillis != 0;
-      boolean isDoubtful = (entry.isHidden() && !wasFound) || entry.basis != Basis.CONFIRMED;
+      boolean isDoubtful = (entry.isPending() && !wasFound) || entry.basis != Basis.CONFIRMED;
       entry.basis = isDoubtful && entry.isFound ? Basis.CUT_OFF : entry.basis;
     } else if (entry.basis != Basis.CONFIRMED) {
       entry.doubtedAtMillis = orNow(entry.doubtedAtMillis, nowMillis);
@@ -731,7 +736,7 @@ public final class AlertTable {
     }
   }
 
-  private static Row unconfirmedIfCutOff(Row row) {
+  private static SavedAlert unconfirmedIfCutOff(SavedAlert row) {
     if (row.alert.basis() != Basis.CUT_OFF) {
       return row;
     }
@@ -741,43 +746,44 @@ public final class AlertTable {
   }
 
   /** Gives each newly failing client an alert of its own or a place in a fold. */
-  private void admit(List<Tally.Count> failing, long nowMillis) {
+  private void admit(List<FailureCounts.Count> failing, long nowMillis) {
     Set<String> known = watched();
     Map<String, Integer> together = new HashMap<>();
     List<AlertEntry> foldable =
-        entries.values().stream().filter(e -> e.mayFold && e.isHidden()).toList();
-    foldable.forEach(entry -> together.merge(Tenants.groupOf(entry.subject), 1, Integer::sum));
-    for (Tally.Count count : failing) {
+        entries.values().stream().filter(e -> e.mayGroup && e.isPending()).toList();
+    foldable.forEach(
+        entry -> together.merge(AlertGrouping.groupOf(entry.subject), 1, Integer::sum));
+    for (FailureCounts.Count count : failing) {
       int size = count.isGroup() ? count.ids().size() + count.unnamed() : 0;
-      together.merge(count.subject(), count.hasFailedStart() ? FOLD_MIN : size, Integer::sum);
+      together.merge(count.subject(), count.hasFailedStart() ? GROUPED_MIN : size, Integer::sum);
     }
     for (AlertEntry single : foldable) {
-      String group = Tenants.groupOf(single.subject);
-      if (together.getOrDefault(group, 0) >= FOLD_MIN) {
+      String group = AlertGrouping.groupOf(single.subject);
+      if (together.getOrDefault(group, 0) >= GROUPED_MIN) {
         remove(single);
-        AlertEntry fold = place(Kind.MANY, group).joinedFrom(single.machine);
-        fold.dueAtMillis = Math.min(fold.dueAtMillis, single.dueAtMillis);
-        watch(fold, single.subject, nowMillis);
+        AlertEntry grouped = place(Kind.MANY, group).joinedFrom(single.machine);
+        grouped.dueAtMillis = Math.min(grouped.dueAtMillis, single.dueAtMillis);
+        watch(grouped, single.subject, nowMillis);
       }
     }
-    for (Tally.Count count : failing) {
+    for (FailureCounts.Count count : failing) {
       String group = count.subject();
-      AlertEntry fold = entries.get(key(Kind.MANY, group));
-      boolean folds =
+      AlertEntry grouped = entries.get(key(Kind.MANY, group));
+      boolean groupedAlerts =
           count.isGroup()
-              && (together.getOrDefault(group, 0) >= FOLD_MIN
-                  || (fold != null && nowMillis - fold.joinedAtMillis < JOIN_MILLIS_MAX));
+              && (together.getOrDefault(group, 0) >= GROUPED_MIN
+                  || (grouped != null && nowMillis - grouped.joinedAtMillis < JOIN_MILLIS_MAX));
       for (String id : count.ids()) {
         if (known.add(id)) {
           // A client that fails again before its alert has closed stays with that alert.
-          boolean isSingle = !folds || entries.containsKey(key(Kind.CLIENT, id));
+          boolean isSingle = !groupedAlerts || entries.containsKey(key(Kind.CLIENT, id));
           AlertEntry entry = isSingle ? place(Kind.CLIENT, id) : place(Kind.MANY, group);
-          entry.mayFold = entry.kind == Kind.CLIENT && count.isGroup();
+          entry.mayGroup = entry.kind == Kind.CLIENT && count.isGroup();
           watch(entry.joinedFrom(count.machine()), id, nowMillis);
         }
       }
       // Without a fold, a later tally names them.
-      if (folds && count.unnamed() > 0) {
+      if (groupedAlerts && count.unnamed() > 0) {
         place(Kind.MANY, group).joinedFrom(count.machine()).unnamed += count.unnamed();
       }
     }
@@ -785,12 +791,12 @@ public final class AlertTable {
 
   /** Returns the alert of a subject, or the overflow if its tenant has no room for another. */
   private AlertEntry place(Kind kind, String subject) {
-    long own = alertsUsed.of(Tenants.shareOf(subject));
+    long own = alertsUsed.of(AlertGrouping.shareOf(subject));
     boolean isFull = alertsUsed.total() >= (own == 0 ? OPEN_WITH_RESERVE_MAX : OPEN_MAX);
     if (entries.containsKey(key(kind, subject)) || (own < PER_TENANT_MAX && !isFull)) {
       return entry(key(kind, subject), kind, subject);
     }
-    String rest = own == 0 ? "" : Tenants.shareOf(subject);
+    String rest = own == 0 ? "" : AlertGrouping.shareOf(subject);
     return entry(key(Kind.MANY, rest), Kind.MANY, rest);
   }
 
@@ -807,13 +813,13 @@ public final class AlertTable {
       entry.unnamed++;
     } else if (entry.clients.add(id)) {
       watchedUsed.add(entry.share, 1);
-      entry.hasNews |= entry.isHidden();
+      entry.hasNews |= entry.isPending();
       // Whoever retired a fold did not mean this client.
       entry.isRetired &= entry.kind == Kind.CLIENT;
     }
   }
 
-  private static void describe(AlertEntry entry, Findings findings, long nowMillis) {
+  private static void describe(AlertEntry entry, ScanResult findings, long nowMillis) {
     entry.beganAtMillis = orNow(entry.beganAtMillis, nowMillis);
     if (entry.clients.isEmpty() && entry.unnamed == 0) {
       if (entry.why.reason().equals(UNEXPLAINED)) {
@@ -823,7 +829,7 @@ public final class AlertTable {
     }
     String first = entry.clients.stream().findFirst().orElse("");
     Explanation why = findings.explanations().get(first);
-    if (why != null && entry.isHidden()) {
+    if (why != null && entry.isPending()) {
       entry.beganAtMillis =
           Math.min(entry.beganAtMillis, Math.max(1, nowMillis - why.overdueMillis()));
     }
@@ -838,12 +844,12 @@ public final class AlertTable {
       String what =
           running > 1 && 2 * running > entry.clients.size()
               ? entry.count + " clients keep reconnecting or restarting"
-              : foldReason(entry.count);
+              : groupedReason(entry.count);
       entry.why = new Explanation(what + example);
     } else if (why != null) {
       // Receivers know an alert by its labels, so its zone and machine must not change.
-      entry.machine = entry.isHidden() ? why.machine() : entry.machine;
-      String zone = entry.isHidden() ? why.zone() : entry.why.zone();
+      entry.machine = entry.isPending() ? why.machine() : entry.machine;
+      String zone = entry.isPending() ? why.zone() : entry.why.zone();
       // A takeover loses a service's payload. But no other failure may inherit it.
       boolean isSame =
           why.reason().equals(entry.why.reason())
@@ -855,13 +861,13 @@ public final class AlertTable {
     }
   }
 
-  static String foldReason(int count) {
+  static String groupedReason(int count) {
     return count + (count == 1 ? " client has failed" : " clients have failed");
   }
 
   private void closeIfSteady(
-      AlertEntry entry, Present present, @Nullable Condition met, long nowMillis) {
-    if (entry.isHidden()) {
+      AlertEntry entry, Input present, @Nullable Condition met, long nowMillis) {
+    if (entry.isPending()) {
       return;
     }
     boolean isFound = entry.isFound || entry.unnamed > 0;
@@ -898,7 +904,7 @@ public final class AlertTable {
   }
 
   /** A condition also disappears when nobody looks for it any more. That is no recovery. */
-  private static void endCondition(AlertEntry entry, Present present, @Nullable Condition met) {
+  private static void endCondition(AlertEntry entry, Input present, @Nullable Condition met) {
     if (met != null) {
       entry.ending = met.members.isEmpty() ? Ending.RECOVERED : Ending.MINIMUM_MET;
       entry.why = new Explanation(met.reason);
@@ -913,7 +919,7 @@ public final class AlertTable {
   }
 
   /** Returns since when something holds, or 0. A partial answer cannot begin such a time. */
-  private static long since(long beforeMillis, boolean holds, Present present, long nowMillis) {
+  private static long since(long beforeMillis, boolean holds, Input present, long nowMillis) {
     if (!holds || (beforeMillis == 0 && present.isPartial())) {
       return 0;
     }
@@ -931,7 +937,7 @@ public final class AlertTable {
       }
       entry.hasLasted = entry.dueAtMillis <= nowMillis && (entry.hasLasted || entry.isFound);
       boolean isDue =
-          entry.isHidden()
+          entry.isPending()
               && !entry.isRetired
               && !entry.isExplained
               && !(entry.hasNews && entry.why.reason().equals(UNEXPLAINED))

@@ -3,14 +3,14 @@ package io.phial.core.alert;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.common.Nanos;
-import io.phial.core.alert.Findings.Explanation;
-import io.phial.core.alert.Findings.Failure;
-import io.phial.core.alert.Findings.Members;
-import io.phial.core.health.ClientHealth;
+import io.phial.core.alert.ScanResult.Explanation;
+import io.phial.core.alert.ScanResult.Failure;
+import io.phial.core.alert.ScanResult.Members;
+import io.phial.core.check.CheckWindow;
 import io.phial.core.health.Health;
-import io.phial.core.saved.Evidence;
-import io.phial.core.saved.PastVerdict;
-import io.phial.core.shard.CheckWindow;
+import io.phial.core.health.HealthEvaluator;
+import io.phial.core.record.Evidence;
+import io.phial.core.record.LastVerdict;
 import io.phial.core.shard.ClientSnapshot;
 import io.phial.core.shard.Shard;
 import io.phial.protocol.ClientIds;
@@ -42,7 +42,7 @@ public final class FailureScan {
 
   /** One pass over all rows. */
   private final class Pass {
-    final Tally tally = new Tally(tallySize);
+    final FailureCounts tally = new FailureCounts(tallySize);
     final Map<String, Members> members = new HashMap<>();
     final long startNanos;
     int bound;
@@ -54,17 +54,17 @@ public final class FailureScan {
   }
 
   private final Shard shard;
-  private final ClientHealth health;
+  private final HealthEvaluator health;
   private final int tallySize;
   private Set<String> watched = Set.of();
   private Pass pass;
-  private List<Tally.Count> scanned = List.of();
+  private List<FailureCounts.Count> scanned = List.of();
   private Map<String, Members> scannedMembers = Map.of();
   private boolean hasScanned;
   private long restUntilNanos;
 
   /** Creates the scan of one of a node's shards. */
-  public FailureScan(Shard shard, ClientHealth health, int shards) {
+  public FailureScan(Shard shard, HealthEvaluator health, int shards) {
     this.shard = shard;
     this.health = health;
     this.tallySize = Math.max(128, TALLY_SIZE / shards);
@@ -72,7 +72,7 @@ public final class FailureScan {
   }
 
   /** Returns what the shard finds. If it {@link #isScanning} afterwards, call {@link #scanMore}. */
-  public Findings find(AlertTable.Interest interest, long nowNanos) {
+  public ScanResult find(AlertTable.Interest interest, long nowNanos) {
     watched = interest.watched();
     Map<String, Health> states = new HashMap<>();
     Map<String, Explanation> explanations = new HashMap<>();
@@ -89,13 +89,13 @@ public final class FailureScan {
     if (!isScanning() && (!hasScanned || nowNanos - restUntilNanos >= 0)) {
       startPass(nowNanos);
     }
-    List<Tally.Count> news = news(nowNanos);
+    List<FailureCounts.Count> news = news(nowNanos);
     // They may recover before their alerts ask for the cause. Only a few fit into the message.
     news.stream()
         .flatMap(count -> count.ids().stream())
         .limit(tallySize / 64)
         .forEach(id -> explanations.put(id, explain(shard.rowOf(id), id, nowNanos)));
-    return new Findings(
+    return new ScanResult(
         news, states, explanations, members(interest, nowNanos), shard.blindness(nowNanos));
   }
 
@@ -151,7 +151,7 @@ public final class FailureScan {
     List<String> groups = health.isJob(row) ? List.of() : health.expected().groupsOf(id);
     boolean isManaged = groups.stream().anyMatch(health.expected().managed()::contains);
     if (!groups.isEmpty()) {
-      PastVerdict last = health.lastVerdict(id);
+      LastVerdict last = health.lastVerdict(id);
       var failure = new Failure(id, "", last == null ? 0 : last.atEpochMillis());
       CheckWindow window = shard.checks().of(row);
       boolean isSilent =
@@ -188,7 +188,7 @@ public final class FailureScan {
   }
 
   private boolean failsToStart(String id, Health state) {
-    PastVerdict last = health.lastVerdict(id);
+    LastVerdict last = health.lastVerdict(id);
     return state == Health.NEVER_STARTED
         || state.isCrashLoop()
         || (health.hasReportedFailure(id)
@@ -216,7 +216,7 @@ public final class FailureScan {
     }
     return Explanation.of(
         client.spec(),
-        cut(reason(row, client, nowNanos), PastVerdict.REASON_CHARS_MAX),
+        cut(reason(row, client, nowNanos), LastVerdict.REASON_CHARS_MAX),
         health.payload(id),
         overdueNanos / Nanos.MILLI);
   }
@@ -239,16 +239,16 @@ public final class FailureScan {
   }
 
   /** Returns the last pass, without the clients that have since recovered or are now watched. */
-  private List<Tally.Count> news(long nowNanos) {
-    List<Tally.Count> counts = new ArrayList<>();
-    for (Tally.Count count : scanned) {
+  private List<FailureCounts.Count> news(long nowNanos) {
+    List<FailureCounts.Count> counts = new ArrayList<>();
+    for (FailureCounts.Count count : scanned) {
       List<String> ids =
           count.ids().stream()
               .filter(id -> !watched.contains(id) && isFailing(id, nowNanos))
               .toList();
       if (!ids.isEmpty() || count.unnamed() > 0) {
         counts.add(
-            new Tally.Count(
+            new FailureCounts.Count(
                 count.subject(),
                 count.isGroup(),
                 ids,

@@ -31,15 +31,15 @@ public final class BlindPeriods {
   public static final long ALERT_PROMISE_NANOS = MINUTE;
 
   /**
-   * Blind time becomes a {@link Blindness} after this long. The rest of the promised time is for
-   * the alert to reach its receiver.
+   * Blind time becomes a {@link ProlongedBlindness} after this long. The rest of the promised time
+   * is for the alert to reach its receiver.
    */
-  public static final long PATIENCE_NANOS = ALERT_PROMISE_NANOS - 15 * SECOND;
+  public static final long ALERT_AFTER_NANOS = ALERT_PROMISE_NANOS - 15 * SECOND;
 
   /** The length of the period that begins when most services fall silent together. */
-  public static final long CROWD_NANOS = 15 * SECOND;
+  public static final long MASS_FAILURE_NANOS = 15 * SECOND;
 
-  private static final int CROWD_SERVICES_MIN = 20;
+  private static final int MASS_FAILURE_SERVICES_MIN = 20;
 
   /** No client gives up on a node that stands still for less. */
   private static final long GIVE_UP_NANOS_MIN = SECOND;
@@ -74,7 +74,7 @@ public final class BlindPeriods {
   /** The last long ones of those. They delay no verdict, but make the time of a report unsure. */
   private final List<BlindPeriod> wereLate = new ArrayList<>();
 
-  private final Map<BlindCause, List<Blindness.Overdue>> waitsPostponed =
+  private final Map<BlindCause, List<ProlongedBlindness.Overdue>> waitsPostponed =
       new EnumMap<>(BlindCause.class);
 
   private ServiceCounts services = ServiceCounts.ofOneThread();
@@ -87,7 +87,7 @@ public final class BlindPeriods {
   private long nodeLeftNanos;
   private long tickNanos;
   private long stalledCloseNanos;
-  private boolean isCrowdSilent;
+  private boolean isMassFailure;
   private boolean isImpaired;
   private boolean isInMinority;
   private int nodesAway;
@@ -364,12 +364,12 @@ public final class BlindPeriods {
   public void onTick(long nowNanos) {
     continueStates(nowNanos);
     int silent = services.silent();
-    boolean wasCrowdSilent = isCrowdSilent;
-    isCrowdSilent = silent >= CROWD_SERVICES_MIN && 2L * silent > services.living();
-    if (isCrowdSilent && !wasCrowdSilent) {
+    boolean wasMassFailure = isMassFailure;
+    isMassFailure = silent >= MASS_FAILURE_SERVICES_MIN && 2L * silent > services.living();
+    if (isMassFailure && !wasMassFailure) {
       add(
           new BlindPeriod(
-              BlindCause.CROWD, Scope.SERVICES, nowNanos, nowNanos, nowNanos + CROWD_NANOS));
+              BlindCause.CROWD, Scope.SERVICES, nowNanos, nowNanos, nowNanos + MASS_FAILURE_NANOS));
     }
   }
 
@@ -540,7 +540,7 @@ public final class BlindPeriods {
 
   /**
    * Returns the period whose cause has ended last, of those that end after an instant and whose
-   * cause has lasted for {@link #PATIENCE_NANOS}; or null.
+   * cause has lasted for {@link #ALERT_AFTER_NANOS}; or null.
    */
   public @Nullable BlindPeriod lastLong(BlindCause cause, long afterNanos) {
     BlindPeriod last = null;
@@ -548,7 +548,7 @@ public final class BlindPeriods {
       BlindPeriod period = get(i);
       if (period.cause() == cause
           && period.endsAfter(afterNanos)
-          && period.causeEndNanos() - period.fromNanos() >= PATIENCE_NANOS
+          && period.causeEndNanos() - period.fromNanos() >= ALERT_AFTER_NANOS
           && (last == null || period.causeEndNanos() - last.causeEndNanos() > 0)) {
         last = period;
       }
@@ -570,21 +570,21 @@ public final class BlindPeriods {
   public void onWaits(Map<String, Long> fromNanos, long waitNanos, long nowNanos) {
     waitsPostponed.clear();
     for (var wait : fromNanos.entrySet()) {
-      long agoNanos = nowNanos - wait.getValue() - waitNanos - PATIENCE_NANOS;
+      long agoNanos = nowNanos - wait.getValue() - waitNanos - ALERT_AFTER_NANOS;
       if (agoNanos >= 0) {
-        long recentNanos = nowNanos - waitNanos - PATIENCE_NANOS;
+        long recentNanos = nowNanos - waitNanos - ALERT_AFTER_NANOS;
         List<BlindCause> causes = ofUnheard(recentNanos).causesSince(recentNanos);
         // Without a period, the client's slot has just moved here.
         BlindCause cause = causes.isEmpty() ? BlindCause.TAKEOVER : causes.get(0);
         waitsPostponed
             .computeIfAbsent(cause, first -> new ArrayList<>())
-            .add(new Blindness.Overdue(wait.getKey(), agoNanos / Nanos.MILLI));
+            .add(new ProlongedBlindness.Overdue(wait.getKey(), agoNanos / Nanos.MILLI));
       }
     }
   }
 
   /** Returns the clients whose waits have been postponed for too long, mainly for this cause. */
-  public List<Blindness.Overdue> waitsPostponed(BlindCause cause) {
+  public List<ProlongedBlindness.Overdue> waitsPostponed(BlindCause cause) {
     return waitsPostponed.getOrDefault(cause, List.of());
   }
 
@@ -596,6 +596,6 @@ public final class BlindPeriods {
         time.add(get(i));
       }
     }
-    return time.withoutCrowds();
+    return time.withoutMassFailures();
   }
 }

@@ -40,13 +40,13 @@ public final class BlindTime {
   }
 
   /** Drops the periods of crowds. Suspicions are what shows a crowd, so it delays only DEAD. */
-  public BlindTime withoutCrowds() {
+  public BlindTime withoutMassFailures() {
     periods.removeIf(period -> period.cause() == BlindCause.CROWD);
     return this;
   }
 
   /** Drops what the periods of crowds have after an instant. */
-  public void endCrowdsAt(long nanos) {
+  public void endMassFailuresAt(long nanos) {
     periods.removeIf(it -> it.cause() == BlindCause.CROWD && it.fromNanos() - nanos >= 0);
     periods.replaceAll(it -> it.cause() == BlindCause.CROWD ? it.until(nanos) : it);
   }
@@ -79,7 +79,7 @@ public final class BlindTime {
     long nanos = 0;
     long countedUntilNanos = fromNanos;
     // A crowd that comes and goes must not hide a death, so all crowds together count as one.
-    long crowdNanosLeft = BlindPeriods.CROWD_NANOS;
+    long massFailureNanosLeft = BlindPeriods.MASS_FAILURE_NANOS;
     for (int i = 0; i < periods.size(); i++) {
       BlindPeriod period = periods.get(i);
       long startNanos = later(period.fromNanos(), countedUntilNanos);
@@ -87,8 +87,8 @@ public final class BlindTime {
       if (period.scope() == Scope.RETURNING) {
         continue;
       } else if (period.cause() == BlindCause.CROWD) {
-        added = Math.min(added, crowdNanosLeft);
-        crowdNanosLeft -= added;
+        added = Math.min(added, massFailureNanosLeft);
+        massFailureNanosLeft -= added;
       }
       nanos += added;
       countedUntilNanos = added > 0 ? startNanos + added : countedUntilNanos;

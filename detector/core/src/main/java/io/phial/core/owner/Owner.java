@@ -7,8 +7,14 @@ import io.phial.Verdict;
 import io.phial.common.Nanos;
 import io.phial.core.blind.BlindPeriod.Scope;
 import io.phial.core.blind.BlindPeriods;
-import io.phial.core.limits.SharedCapacity;
+import io.phial.core.overload.SharedCapacity;
 import io.phial.core.placement.Slots;
+import io.phial.core.record.ClientRecord;
+import io.phial.core.record.Evidence;
+import io.phial.core.record.LastVerdict;
+import io.phial.core.record.SavedChecks;
+import io.phial.core.record.ServiceState;
+import io.phial.core.record.ServiceTiming;
 import io.phial.core.report.Caller;
 import io.phial.core.report.ConnectionDetails;
 import io.phial.core.report.Message;
@@ -17,12 +23,6 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
-import io.phial.core.saved.ClientRecord;
-import io.phial.core.saved.Evidence;
-import io.phial.core.saved.PastVerdict;
-import io.phial.core.saved.SavedChecks;
-import io.phial.core.saved.ServiceState;
-import io.phial.core.saved.Timing;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
 import io.phial.core.shard.VerdictChange;
@@ -104,11 +104,12 @@ public final class Owner {
     /**
      * Saves the state of a service, in one write with the verdict that has led to it.
      *
-     * @param statement if not 0, call {@link #onSaved} with this number when the outcome is known
+     * @param durableReport if not 0, call {@link #onSaved} with this number when the outcome is
+     *     known
      */
-    void save(ServiceState state, @Nullable Event event, long statement, long nowNanos);
+    void save(ServiceState state, @Nullable Event event, long durableReport, long nowNanos);
 
-    /** Replaces the {@linkplain Timing#encode timings} of some slots. They may be lost. */
+    /** Replaces the {@linkplain ServiceTiming#encode timings} of some slots. They may be lost. */
     void saveTimings(Map<Integer, byte[]> bySlot);
 
     /** Returns, once, those of some slots whose states found no room and must be saved again. */
@@ -133,9 +134,10 @@ public final class Owner {
      * Saves a job as a fact.
      *
      * @param reports those since its last save
-     * @param statement if not 0, call {@link #onSaved} with this number when the outcome is known
+     * @param durableReport if not 0, call {@link #onSaved} with this number when the outcome is
+     *     known
      */
-    void saveJob(ClientRecord record, List<JobReport> reports, long statement);
+    void saveJob(ClientRecord record, List<JobReport> reports, long durableReport);
 
     /** Returns what the facts say about a job, or null if they know of none. */
     @Nullable ClientRecord takeJob(String id);
@@ -227,8 +229,8 @@ public final class Owner {
   private final String selfId;
   private final Actions actions;
   private final Shard shard;
-  private final ReportHandler reports;
-  private final Precedence precedence = new Precedence();
+  private final ReportDispatcher reports;
+  private final ReportPrecedence precedence = new ReportPrecedence();
   private final SlotState[] slots = new SlotState[Slots.COUNT];
   private final long[] timingsDueNanos = new long[Slots.COUNT];
   private final ArrayDeque<Delivery> queued = new ArrayDeque<>();
@@ -244,12 +246,12 @@ public final class Owner {
   private final Map<String, Long> failures = new HashMap<>();
 
   /** The clients of the statements that are not yet on their way to the disks, by number. */
-  private final Map<Long, String> unsavedStatements = new LinkedHashMap<>();
+  private final Map<Long, String> unsavedDurableReports = new LinkedHashMap<>();
 
   /** The statements that wait for the disks, by number. */
-  private final Map<Long, Statement> statements = new HashMap<>();
+  private final Map<Long, UnconfirmedReport> durableReports = new HashMap<>();
 
-  private record Statement(Delivery delivery, Reply reply) {}
+  private record UnconfirmedReport(Delivery delivery, Reply reply) {}
 
   private final int[] batchRows = new int[BEATS_PER_BATCH];
   private final int[] batchSessions = new int[BEATS_PER_BATCH];
@@ -272,7 +274,7 @@ public final class Owner {
   private long roundNanos;
   private long checkpointNanos = 10 * SECOND;
   private long dropped;
-  private long lastStatement;
+  private long lastDurableReport;
 
   /** The slots that are OWNED or INCOMPLETE, and the index of the last one in a checkpoint. */
   private int[] listedSlots = {};
@@ -314,7 +316,7 @@ public final class Owner {
     this.shard = new Shard(options, capacity, sink, nowNanos);
     shard.timeOfDay(actions::epochMillisAt);
     this.reports =
-        new ReportHandler(shard, options.allProfiles(), random, precedence, changed, actions);
+        new ReportDispatcher(shard, options.allProfiles(), random, precedence, changed, actions);
 
     this.tickNanos = nowNanos;
     this.fencedUntilNanos = nowNanos;
@@ -347,7 +349,7 @@ public final class Owner {
       queued.add(delivery);
     } else if (state == SlotState.LOADING
         || state == SlotState.FOREIGN
-        || (delivery.request() != 0 && statements.size() >= QUEUED_MAX)
+        || (delivery.request() != 0 && durableReports.size() >= QUEUED_MAX)
         || mayGetLost(report, nowNanos)) {
       dropped += delivery.request() == 0 ? 1 : 0;
       answer(delivery, Status.NOT_NOW);
@@ -374,7 +376,7 @@ public final class Owner {
     boolean isFirstBeat =
         report instanceof Report.Open open
             ? !open.from().isAnonymous()
-            : report instanceof Report.Declaring && !report.isKept();
+            : report instanceof Report.Declaring && !report.isRetried();
     if (!isFirstBeat || !isFenced(nowNanos)) {
       return false;
     }
@@ -394,15 +396,15 @@ public final class Owner {
     // A punctual beat is dated by its arrival. Any other report counts from when it may have been
     // sent.
     boolean needsDate =
-        isStatement(report) || nowNanos - delivery.earliestNanos() > Precedence.LATE_NANOS;
+        isDurable(report) || nowNanos - delivery.earliestNanos() > ReportPrecedence.LATE_NANOS;
     if (needsDate && isNamedService(row)) {
       version(row, nowNanos);
     }
     Reply reply = reports.apply(delivery, row, mayBeKnown, nowNanos);
-    if (reply == Status.UNKNOWN && isStatement(report) && mayLackStates(nowNanos)) {
+    if (reply == Status.UNKNOWN && isDurable(report) && mayLackStates(nowNanos)) {
       // "No such client" would confirm a goodbye that the state from another node then undoes.
       reply = Status.NOT_NOW;
-    } else if (reply == Status.UNKNOWN && mayBeKnown && isAboutToBeListed(report, nowNanos)) {
+    } else if (reply == Status.UNKNOWN && mayBeKnown && isAboutToRegister(report, nowNanos)) {
       reply = Status.NOT_NOW;
     }
     if (needsDate) {
@@ -414,9 +416,9 @@ public final class Owner {
     boolean isDone = reply instanceof Reply.Applied || (isRetirement(report) && isRetiredJob(row));
     boolean mayNeedStore = delivery.request() != 0 && isDone && !report.from().isAnonymous();
     row = mayNeedStore ? reports.rowOf(report.from()) : Shard.NONE;
-    if (row != Shard.NONE && (shard.jobs().contains(row) || isStatement(report) || hasWoken)) {
-      statements.put(++lastStatement, new Statement(delivery, reply));
-      unsavedStatements.put(lastStatement, shard.id(row));
+    if (row != Shard.NONE && (shard.jobs().contains(row) || isDurable(report) || hasWoken)) {
+      durableReports.put(++lastDurableReport, new UnconfirmedReport(delivery, reply));
+      unsavedDurableReports.put(lastDurableReport, shard.id(row));
       saveChanges(nowNanos);
     } else {
       saveChanges(nowNanos);
@@ -425,11 +427,11 @@ public final class Owner {
   }
 
   /** If a slow disk made a fleet register again, that storm would slow it further. */
-  private boolean isAboutToBeListed(Report report, long nowNanos) {
+  private boolean isAboutToRegister(Report report, long nowNanos) {
     return report instanceof Report.Beat
         && report.from() instanceof Sender.Datagram
         && !shard.blind().isInMinority()
-        && nowNanos - loadSinceNanos < BlindPeriods.PATIENCE_NANOS;
+        && nowNanos - loadSinceNanos < BlindPeriods.ALERT_AFTER_NANOS;
   }
 
   private void date(Delivery delivery, int row, long nowNanos) {
@@ -459,7 +461,7 @@ public final class Owner {
   }
 
   /** Whether a report is a statement whoever sends it. Any report of a job is one too. */
-  static boolean isStatement(Report report) {
+  static boolean isDurable(Report report) {
     return report instanceof Report.Goodbye
         || report instanceof Report.Failure
         || report instanceof Report.Quiet
@@ -606,7 +608,7 @@ public final class Owner {
    */
   public void expect(
       Set<String> ids, Map<String, Schedule> schedules, long waitNanos, long nowNanos) {
-    shard.keepListed(ids);
+    shard.keepRegistered(ids);
     missingSinceNanos.keySet().retainAll(ids);
     expectedSinceNanos.keySet().retainAll(ids);
     ids.forEach(
@@ -713,12 +715,12 @@ public final class Owner {
   }
 
   /** Answers the statement that was saved with this number. */
-  public void onSaved(long statement, boolean isKept) {
-    answerStatement(statement, isKept ? null : NOT_STORED);
+  public void onSaved(long durableReport, boolean isKept) {
+    answerDurableReport(durableReport, isKept ? null : NOT_STORED);
   }
 
-  private void answerStatement(long statement, @Nullable Reply instead) {
-    Statement waiting = statements.remove(statement);
+  private void answerDurableReport(long durableReport, @Nullable Reply instead) {
+    UnconfirmedReport waiting = durableReports.remove(durableReport);
     if (waiting != null) {
       answer(waiting.delivery, instead == null ? waiting.reply : instead);
     }
@@ -786,10 +788,10 @@ public final class Owner {
     publishVerdicts(nowNanos);
     saveRemovals(nowNanos);
     shard.takeUnsaved(changed);
-    if (changed.isEmpty() && unsavedStatements.isEmpty()) {
+    if (changed.isEmpty() && unsavedDurableReports.isEmpty()) {
       return;
     }
-    unsavedStatements.forEach(
+    unsavedDurableReports.forEach(
         (number, id) -> {
           int row = shard.rowOf(id);
           changed.remove(id);
@@ -797,11 +799,11 @@ public final class Owner {
             save(row, number, nowNanos);
           } else {
             // A full shard has dropped the client behind the fence.
-            answerStatement(number, Status.NOT_NOW);
+            answerDurableReport(number, Status.NOT_NOW);
             changed.add(id);
           }
         });
-    unsavedStatements.clear();
+    unsavedDurableReports.clear();
     for (String id : changed) {
       int row = shard.rowOf(id);
       if (row != Shard.NONE && !id.startsWith(ClientIds.ANONYMOUS_PREFIX)) {
@@ -813,11 +815,11 @@ public final class Owner {
     changed.clear();
   }
 
-  private void save(int row, long statement, long nowNanos) {
+  private void save(int row, long durableReport, long nowNanos) {
     ClientRecord record = record(row, nowNanos);
     List<JobReport> ofJob = reports.runs.takeJobReports(record.spec().id());
     if (shard.jobs().contains(row)) {
-      actions.saveJob(record, ofJob, statement);
+      actions.saveJob(record, ofJob, durableReport);
       // It may have been a service until now.
       removeState(row);
       saveRemovals(nowNanos);
@@ -831,7 +833,7 @@ public final class Owner {
       failures.put(id, failure);
     }
     actions.save(
-        new ServiceState(id, record, version, failure), events.remove(id), statement, nowNanos);
+        new ServiceState(id, record, version, failure), events.remove(id), durableReport, nowNanos);
   }
 
   /** A load may push out a death that no alert has seen yet, so that stays on the disks. */
@@ -902,7 +904,7 @@ public final class Owner {
 
   /** Saves the timings of some slots now, and returns those in which this shard has services. */
   public BitSet saveTimings(BitSet which, long nowNanos) {
-    Map<Integer, List<Timing>> timings = new TreeMap<>();
+    Map<Integer, List<ServiceTiming>> timings = new TreeMap<>();
     long clock = actions.clockAt(nowNanos);
     long epochMillis = actions.epochMillisAt(nowNanos);
     shard
@@ -910,18 +912,18 @@ public final class Owner {
         .forEachIn(
             which,
             row -> {
-              List<Timing> ofSlot =
+              List<ServiceTiming> ofSlot =
                   timings.computeIfAbsent(Slots.slotOf(shard.id(row)), first -> new ArrayList<>());
               if (!shard.verdict(row).isOver()) {
                 ofSlot.add(
-                    Timing.of(
+                    ServiceTiming.of(
                         shard.record(row, selfId, nowNanos, epochMillis),
                         shard.versions().current(row, clock, nowNanos)));
               }
             });
     Map<Integer, byte[]> encoded = new TreeMap<>();
     timings.forEach(
-        (slot, own) -> encoded.put(slot, Timing.encode(own, epochMillis - clock / 1_000)));
+        (slot, own) -> encoded.put(slot, ServiceTiming.encode(own, epochMillis - clock / 1_000)));
     actions.saveTimings(encoded);
     return timings.keySet().stream().collect(BitSet::new, BitSet::set, BitSet::or);
   }
@@ -933,7 +935,7 @@ public final class Owner {
     if (record.verdict() == Verdict.DEAD && shard.jobs().contains(row)) {
       record = record.withLog(actions.payloadOf(record.spec().id()));
     }
-    long ageNanos = precedence.statementAgeNanos(record.spec().id(), nowNanos);
+    long ageNanos = precedence.durableReportAgeNanos(record.spec().id(), nowNanos);
     if (ageNanos < 0) {
       return record;
     }
@@ -947,7 +949,7 @@ public final class Owner {
   /** Returns whether a client is SUSPECT or DEAD although its beats may only be out of reach. */
   public boolean isPartial(int row) {
     Verdict verdict = shard.verdict(row);
-    return (verdict == Verdict.SUSPECT || verdict == Verdict.DEAD) && shard.isOutOfSight(row);
+    return (verdict == Verdict.SUSPECT || verdict == Verdict.DEAD) && shard.mayBePartitioned(row);
   }
 
   /** Returns the connection that speaks for a client, on any node, or null. */
@@ -1009,11 +1011,11 @@ public final class Owner {
     saveChanges(nowNanos);
     // What is left waits behind the fence. The next owner may have heard more meanwhile.
     verdicts.removeIf(change -> isIn(lost, change.id()));
-    for (var statement : List.copyOf(unsavedStatements.entrySet())) {
-      if (isIn(lost, statement.getValue())) {
-        unsavedStatements.remove(statement.getKey());
-        precedence.forget(statement.getValue());
-        answerStatement(statement.getKey(), Status.NOT_NOW);
+    for (var durableReport : List.copyOf(unsavedDurableReports.entrySet())) {
+      if (isIn(lost, durableReport.getValue())) {
+        unsavedDurableReports.remove(durableReport.getKey());
+        precedence.forget(durableReport.getValue());
+        answerDurableReport(durableReport.getKey(), Status.NOT_NOW);
       }
     }
     if (!isFenced(nowNanos)) {
@@ -1105,7 +1107,7 @@ public final class Owner {
    */
   void loadService(
       ServiceState state,
-      @Nullable Timing timing,
+      @Nullable ServiceTiming timing,
       ToLongFunction<ClientRecord> returnNanos,
       long nowNanos) {
     String id = state.id();
@@ -1140,7 +1142,7 @@ public final class Owner {
     } else if (lead > 0
         && stored != null
         && !stored.isOver()
-        && reports.connections.isEndOfSameRun(row, stored.spec(), nowNanos)) {
+        && reports.connections.isEndOfSameIncarnation(row, stored.spec(), nowNanos)) {
       // A run ends after its beats, even if this node has started with a clock that is behind.
       shard.versions().onReport(row, actions.clockAt(nowNanos));
       changed.add(state.id());
@@ -1186,14 +1188,14 @@ public final class Owner {
   private void restoreService(
       ClientRecord record,
       long version,
-      @Nullable Timing timing,
+      @Nullable ServiceTiming timing,
       ToLongFunction<ClientRecord> returnNanos,
       long nowNanos) {
-    Timing latest = null;
+    ServiceTiming latest = null;
     if (!record.isOver() && (timing != null || record.quietUntilEpochMillis() != 0)) {
-      Timing own = Timing.of(record, version);
+      ServiceTiming own = ServiceTiming.of(record, version);
       latest =
-          Timing.merge(own, Objects.requireNonNullElse(timing, own))
+          ServiceTiming.merge(own, Objects.requireNonNullElse(timing, own))
               .afterClockStep(actions.epochMillisAt(nowNanos) - actions.clockAt(nowNanos) / 1_000);
     }
     int row = restore(latest == null ? record : latest.applyTo(record), returnNanos, nowNanos);
@@ -1239,7 +1241,7 @@ public final class Owner {
     isRestoring = false;
     if (row != Shard.NONE) {
       actions.onRestored(record);
-      PastVerdict last = record.last();
+      LastVerdict last = record.last();
       long statedNanos = ClientRecord.nanosSince(record.statedEpochMillis(), epochMillis);
       long decidedNanos =
           ClientRecord.nanosSince(last == null ? 0 : last.atEpochMillis(), epochMillis);

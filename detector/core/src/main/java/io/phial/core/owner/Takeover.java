@@ -4,18 +4,18 @@ import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
 
 import io.phial.Verdict;
-import io.phial.core.limits.PhaseSpreader;
+import io.phial.core.overload.PhaseSpreader;
 import io.phial.core.owner.Owner.SlotState;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
+import io.phial.core.record.ClientRecord;
+import io.phial.core.record.ServiceState;
+import io.phial.core.record.ServiceTiming;
 import io.phial.core.report.Message;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.routing.Router;
-import io.phial.core.saved.ClientRecord;
-import io.phial.core.saved.ServiceState;
-import io.phial.core.saved.Timing;
 import io.phial.membership.wire.NodeInfo;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -76,11 +76,14 @@ public final class Takeover {
   /**
    * The services of some slots.
    *
-   * @param timings by {@link Timing#idHash}
+   * @param timings by {@link ServiceTiming#idHash}
    * @param isComplete false if a running node that has not answered may have later states
    */
   public record Page(
-      BitSet slots, List<ServiceState> states, Map<Long, Timing> timings, boolean isComplete) {}
+      BitSet slots,
+      List<ServiceState> states,
+      Map<Long, ServiceTiming> timings,
+      boolean isComplete) {}
 
   /** How the records of one load came to this node. */
   private record Source(@Nullable View before, long outageNanos, long spreadNanos) {

@@ -91,11 +91,11 @@ public final class Placement {
    * @param previous the current view
    * @param nodeId the leaving node; must be in the view
    * @param keep maximum number of slots it keeps, 0 to {@value Slots#COUNT}
-   * @param heirs nodes that may receive slots; ids outside the view are ignored
+   * @param successors nodes that may receive slots; ids outside the view are ignored
    * @return a view of the same nodes with the next epoch
    * @throws IllegalArgumentException when the node is not in the view or there is no heir
    */
-  public static View giveUp(View previous, String nodeId, int keep, Set<String> heirs) {
+  public static View giveUp(View previous, String nodeId, int keep, Set<String> successors) {
     int giver = indexOf(previous.nodes(), nodeId);
     if (giver < 0 || keep < 0 || keep > Slots.COUNT) {
       throw new IllegalArgumentException(
@@ -103,7 +103,7 @@ public final class Placement {
     }
     Placement placement = new Placement(previous.nodes());
     placement.take(previous);
-    placement.boundHeirs(giver, keep, heirs);
+    placement.boundSuccessors(giver, keep, successors);
     if (placement.loads[giver] > keep) {
       placement.shed(giver, placement.nodes.get(giver).zone());
     }
@@ -119,23 +119,23 @@ public final class Placement {
   }
 
   /** Recomputes the load bounds as if the cluster consisted of the heirs only. */
-  private void boundHeirs(int giver, int keep, Set<String> heirs) {
+  private void boundSuccessors(int giver, int keep, Set<String> successors) {
     long capacity = 0;
     for (int n = 0; n < bounds.length; n++) {
       bounds[n] = 0;
-      capacity += isHeir(n, giver, heirs) ? nodes.get(n).capacity() : 0;
+      capacity += isSuccessor(n, giver, successors) ? nodes.get(n).capacity() : 0;
     }
-    check(capacity > 0, "heirs", "nodes of the view", heirs);
+    check(capacity > 0, "heirs", "nodes of the view", successors);
     for (int n = 0; n < bounds.length; n++) {
-      if (isHeir(n, giver, heirs)) {
+      if (isSuccessor(n, giver, successors)) {
         bounds[n] = bound(nodes.get(n), capacity);
       }
     }
     bounds[giver] = keep;
   }
 
-  private boolean isHeir(int node, int giver, Set<String> heirs) {
-    return node != giver && heirs.contains(nodes.get(node).id());
+  private boolean isSuccessor(int node, int giver, Set<String> successors) {
+    return node != giver && successors.contains(nodes.get(node).id());
   }
 
   private static int bound(NodeInfo node, long capacity) {
@@ -164,11 +164,11 @@ public final class Placement {
   }
 
   private void place(@Nullable View previous) {
-    int[] heirs = heirs(previous);
+    int[] successors = successors(previous);
     boolean[] changed = changed(previous);
     BitSet orphans = new BitSet(Slots.COUNT);
     for (int slot = 0; slot < Slots.COUNT; slot++) {
-      int owner = previous == null ? -1 : heirs[previous.owners()[slot]];
+      int owner = previous == null ? -1 : successors[previous.owners()[slot]];
       if (previous != null && owner < 0 && !previous.owner(slot).zone().isEmpty()) {
         orphans.set(slot);
         continue;
@@ -188,21 +188,21 @@ public final class Placement {
   }
 
   private void inherit(int slot, @Nullable View previous) {
-    int heir = bestWithRoom(slot, previous == null ? "" : previous.owner(slot).zone());
-    owners[slot] = (short) heir;
-    loads[heir]++;
+    int successor = bestWithRoom(slot, previous == null ? "" : previous.owner(slot).zone());
+    owners[slot] = (short) successor;
+    loads[successor]++;
   }
 
   /** Maps each node of the previous view to its new index, or -1. */
-  private int[] heirs(@Nullable View previous) {
+  private int[] successors(@Nullable View previous) {
     if (previous == null) {
       return new int[0];
     }
-    int[] heirs = new int[previous.nodes().size()];
-    for (int p = 0; p < heirs.length; p++) {
-      heirs[p] = indexOf(nodes, previous.nodes().get(p).id());
+    int[] successors = new int[previous.nodes().size()];
+    for (int p = 0; p < successors.length; p++) {
+      successors[p] = indexOf(nodes, previous.nodes().get(p).id());
     }
-    return heirs;
+    return successors;
   }
 
   /** Marks the nodes that are new or whose capacity changed. */
@@ -245,10 +245,10 @@ public final class Placement {
     }
     Arrays.sort(slots, Comparator.comparingDouble((Integer slot) -> -draws[node][slot]));
     for (int i = 0; loads[node] > bounds[node]; i++) {
-      int heir = bestWithRoom(slots[i], avoidedZone);
-      owners[slots[i]] = (short) heir;
+      int successor = bestWithRoom(slots[i], avoidedZone);
+      owners[slots[i]] = (short) successor;
       loads[node]--;
-      loads[heir]++;
+      loads[successor]++;
     }
   }
 

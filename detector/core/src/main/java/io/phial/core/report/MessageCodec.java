@@ -11,17 +11,17 @@ import static io.phial.common.WirePrimitives.writeString;
 
 import io.phial.common.MalformedFrameException;
 import io.phial.common.OptionalFields;
+import io.phial.core.record.ClientSpecCodec;
 import io.phial.core.report.Message.Answer;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Message.Notice;
 import io.phial.core.report.Report.Closed;
-import io.phial.core.saved.ClientSpecCodec;
 import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.BeatCodec;
-import io.phial.protocol.CallResult;
 import io.phial.protocol.CheckResults;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.FailedCheck;
+import io.phial.protocol.ProbeResult;
 import java.nio.BufferOverflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -73,7 +73,7 @@ public final class MessageCodec {
   private static final List<Closed.Cause> CAUSES = List.of(Closed.Cause.values());
   private static final List<FailedCheck.State> STATES = List.of(FailedCheck.State.values());
 
-  private static final List<CallResult.Outcome> OUTCOMES = List.of(CallResult.Outcome.values());
+  private static final List<ProbeResult.Outcome> OUTCOMES = List.of(ProbeResult.Outcome.values());
   private static final List<Report.Run.Step> STEPS = List.of(Report.Run.Step.values());
 
   private MessageCodec() {}
@@ -242,7 +242,7 @@ public final class MessageCodec {
       case PROBED ->
           new Report.Probed(
               ClientSpecCodec.read(in),
-              new CallResult(
+              new ProbeResult(
                   OUTCOMES.get((int) readNumber(in, OUTCOMES.size() - 1)), readString(in)),
               (int) readNumber(in, CheckResults.FAILURES_MAX),
               millis(in));

@@ -2,9 +2,9 @@ package io.phial.core.report;
 
 import io.phial.common.Nanos;
 import io.phial.core.spec.ClientSpec;
-import io.phial.protocol.CallResult;
 import io.phial.protocol.CheckResults;
 import io.phial.protocol.FailedCheck;
+import io.phial.protocol.ProbeResult;
 import java.util.List;
 
 /**
@@ -30,7 +30,7 @@ public sealed interface Report {
   }
 
   /** Returns whether the access node keeps the report after its sender has stopped waiting. */
-  default boolean isKept() {
+  default boolean isRetried() {
     return true;
   }
 
@@ -58,7 +58,7 @@ public sealed interface Report {
     }
 
     @Override
-    default boolean isKept() {
+    default boolean isRetried() {
       return false;
     }
   }
@@ -80,7 +80,7 @@ public sealed interface Report {
   /** A datagram client asks for a session. Counts as a beat. */
   record Register(ClientSpec spec, Caller caller) implements Declaring {
     @Override
-    public boolean isKept() {
+    public boolean isRetried() {
       return false;
     }
   }
@@ -115,7 +115,7 @@ public sealed interface Report {
 
     /** Also true if the next beat would come too late to repair the loss of this one. */
     @Override
-    public boolean isKept() {
+    public boolean isRetried() {
       return quietMillis > 0 || spec.hasTimeout() || spec.intervalNanos() >= AGE_NANOS_MAX;
     }
   }
@@ -208,7 +208,7 @@ public sealed interface Report {
 
     /** The next check repeats it. */
     @Override
-    public boolean isKept() {
+    public boolean isRetried() {
       return false;
     }
   }
@@ -216,7 +216,7 @@ public sealed interface Report {
   /** The latest results of a client's own checks. Not a beat. The next such report repeats it. */
   record Checks(Sender from, CheckResults results) implements Report {
     @Override
-    public boolean isKept() {
+    public boolean isRetried() {
       return false;
     }
   }
@@ -227,13 +227,13 @@ public sealed interface Report {
    * @param failures how many failed calls in a row make the client DEAD
    * @param ageMillis how long ago the call began
    */
-  record Probed(ClientSpec spec, CallResult result, int failures, int ageMillis)
+  record Probed(ClientSpec spec, ProbeResult result, int failures, int ageMillis)
       implements Declaring {
     /** The protocol that users see. */
     public static final String PROTOCOL = "probe";
 
     @Override
-    public boolean isKept() {
+    public boolean isRetried() {
       return false;
     }
   }

@@ -65,10 +65,10 @@ final class PeerStream {
 
   private final String selfId;
   private final String peer;
-  private final long run;
+  private final long incarnation;
   private final int queueBytesMax;
   private final Host host;
-  private long peerRun;
+  private long peerIncarnation;
 
   private final ArrayDeque<Batch> unsent = new ArrayDeque<>();
   private final ArrayDeque<Batch> unacknowledged = new ArrayDeque<>();
@@ -77,7 +77,7 @@ final class PeerStream {
   private int queuedBytes;
   private int sentBytes;
   private int windowBytes = WINDOW_BYTES_MIN;
-  private long horizonNanos;
+  private long watermarkNanos;
   private long epoch;
   private boolean isActive;
   private long reportedNanos;
@@ -96,16 +96,17 @@ final class PeerStream {
   private long offsetNanos;
   private long offsetAtNanos;
   private boolean isPeerActive;
-  private long peerHorizonNanos;
+  private long peerWatermarkNanos;
   private long peerEpoch;
 
-  PeerStream(String selfId, String peer, long run, int queueBytesMax, Host host, long nowNanos) {
+  PeerStream(
+      String selfId, String peer, long incarnation, int queueBytesMax, Host host, long nowNanos) {
     this.selfId = selfId;
     this.peer = peer;
-    this.run = run;
+    this.incarnation = incarnation;
     this.queueBytesMax = queueBytesMax;
     this.host = host;
-    horizonNanos = nowNanos;
+    watermarkNanos = nowNanos;
     batchNanos = nowNanos;
     progressNanos = nowNanos;
     resentNanos = nowNanos - DETOUR_NANOS_MIN;
@@ -156,7 +157,7 @@ final class PeerStream {
       progressNanos = nowNanos;
     }
     ByteBuffer messages = ByteBuffer.wrap(Arrays.copyOf(open.array(), open.position()));
-    Batch batch = new Batch(++lastNumber, horizonNanos, epoch, !isActive, messages);
+    Batch batch = new Batch(++lastNumber, watermarkNanos, epoch, !isActive, messages);
     unsent.add(batch);
     queuedBytes += bytes(batch);
     batchNanos = nowNanos;
@@ -170,10 +171,10 @@ final class PeerStream {
   /**
    * Sends what is queued, and the ticks, acknowledgements and repeats that are due.
    *
-   * @param horizon this node has offered all input that arrived before this time
+   * @param watermark this node has offered all input that arrived before this time
    */
-  void flush(long horizon, long viewEpoch, long nowNanos) {
-    horizonNanos = horizon;
+  void flush(long watermark, long viewEpoch, long nowNanos) {
+    watermarkNanos = watermark;
     epoch = viewEpoch;
     boolean isTickDue = isActive && nowNanos - batchNanos >= TICK_NANOS && !isCongested();
     if (open.position() > 0 || isTickDue) {
@@ -200,7 +201,7 @@ final class PeerStream {
   }
 
   private void sendWindow(long nowNanos) {
-    while (peerRun != 0 && sentBytes < windowBytes && !unsent.isEmpty()) {
+    while (peerIncarnation != 0 && sentBytes < windowBytes && !unsent.isEmpty()) {
       Batch batch = unsent.remove();
       unacknowledged.add(batch);
       sentBytes += bytes(batch);
@@ -211,7 +212,15 @@ final class PeerStream {
   private void transmit(@Nullable Batch batch, long nowNanos) {
     StreamPacket packet =
         new StreamPacket(
-            selfId, peer, null, run, peerRun, received, nowNanos, offset(nowNanos), batch);
+            selfId,
+            peer,
+            null,
+            incarnation,
+            peerIncarnation,
+            received,
+            nowNanos,
+            offset(nowNanos),
+            batch);
     host.transmit(peer, packet);
     if (relay != null) {
       host.transmit(relay, packet);
@@ -223,22 +232,23 @@ final class PeerStream {
 
   void onPacket(StreamPacket packet, long nowNanos) {
     String via = packet.relay();
-    if (packet.fromRun() < peerRun) {
+    if (packet.fromIncarnation() < peerIncarnation) {
       return;
     }
     if (via == null) {
       heardDirectlyNanos = nowNanos;
-    } else if (nowNanos - heardDirectlyNanos >= RESEND_NANOS || packet.fromRun() != peerRun) {
+    } else if (nowNanos - heardDirectlyNanos >= RESEND_NANOS
+        || packet.fromIncarnation() != peerIncarnation) {
       relay = via;
     }
     long sample = nowNanos - packet.sentNanos();
-    boolean isNewRun = packet.fromRun() > peerRun;
-    offsetNanos = isNewRun || sample - offset(nowNanos) < 0 ? sample : offset(nowNanos);
+    boolean isNewIncarnation = packet.fromIncarnation() > peerIncarnation;
+    offsetNanos = isNewIncarnation || sample - offset(nowNanos) < 0 ? sample : offset(nowNanos);
     offsetAtNanos = nowNanos;
-    if (isNewRun) {
-      meet(packet.fromRun(), nowNanos);
+    if (isNewIncarnation) {
+      meet(packet.fromIncarnation(), nowNanos);
     }
-    if (packet.toRun() != run) {
+    if (packet.toIncarnation() != incarnation) {
       // Tell the peer which run to address.
       transmit(null, nowNanos);
     } else {
@@ -253,16 +263,17 @@ final class PeerStream {
    * be a recording, so it counts only while the run that we know is silent.
    */
   boolean isFromLowerRestart(StreamPacket packet, long nowNanos) {
-    return packet.fromRun() < peerRun && nowNanos - offsetAtNanos > 3 * RESEND_NANOS;
+    return packet.fromIncarnation() < peerIncarnation
+        && nowNanos - offsetAtNanos > 3 * RESEND_NANOS;
   }
 
   private long offset(long nowNanos) {
     return offsetNanos + (nowNanos - offsetAtNanos) / DRIFT_PARTS;
   }
 
-  private void meet(long newRun, long nowNanos) {
-    boolean isRestart = peerRun != 0;
-    peerRun = newRun;
+  private void meet(long newIncarnation, long nowNanos) {
+    boolean isRestart = peerIncarnation != 0;
+    peerIncarnation = newIncarnation;
     progressNanos = nowNanos;
     if (isRestart) {
       boolean hasDelivered = received > 0;
@@ -306,7 +317,7 @@ final class PeerStream {
     if (batch.epoch() == epoch || batch.epoch() == 0 || !isPeerActive) {
       // Under another view, the peer may have sent our clients' beats elsewhere. Without any
       // view, it takes no beats.
-      peerHorizonNanos = batch.horizonNanos() + offsetNanos;
+      peerWatermarkNanos = batch.watermarkNanos() + offsetNanos;
     }
     peerEpoch = batch.epoch();
     isPeerActive = !batch.pauses();
@@ -330,7 +341,7 @@ final class PeerStream {
 
   /** Returns for how long the peer's reports may be missing; 0 if it has none to send. */
   long lagNanos(long nowNanos) {
-    return isPeerActive ? Math.max(0, nowNanos - peerHorizonNanos) : 0;
+    return isPeerActive ? Math.max(0, nowNanos - peerWatermarkNanos) : 0;
   }
 
   /** Whether the peer has acknowledged nothing yet. It then holds no verdicts for this stream. */

@@ -26,15 +26,19 @@ final class PeerStreams implements PeerStream.Host {
   private Set<String> peers = Set.of();
 
   private List<String> reachable = List.of();
-  private long lastRun;
+  private long lastIncarnation;
   private int relaysTried;
   private long behindSinceNanos;
   private boolean isBehind;
 
   PeerStreams(
-      String selfId, long firstRun, int queueBytesMax, Router router, Router.Actions actions) {
+      String selfId,
+      long firstIncarnation,
+      int queueBytesMax,
+      Router router,
+      Router.Actions actions) {
     this.selfId = selfId;
-    this.lastRun = firstRun;
+    this.lastIncarnation = firstIncarnation;
     this.queueBytesMax = queueBytesMax;
     this.router = router;
     this.actions = actions;
@@ -63,7 +67,7 @@ final class PeerStreams implements PeerStream.Host {
   private @Nullable PeerStream to(String peer, long nowNanos) {
     PeerStream stream = streams.get(peer);
     if (stream == null && peers.contains(peer)) {
-      stream = new PeerStream(selfId, peer, ++lastRun, queueBytesMax, this, nowNanos);
+      stream = new PeerStream(selfId, peer, ++lastIncarnation, queueBytesMax, this, nowNanos);
       streams.put(peer, stream);
     }
     return stream;
@@ -83,10 +87,10 @@ final class PeerStreams implements PeerStream.Host {
     }
   }
 
-  void flush(long horizonNanos, long epoch, long nowNanos) {
+  void flush(long watermarkNanos, long epoch, long nowNanos) {
     boolean isAnyAhead = false;
     for (PeerStream stream : streams.values()) {
-      stream.flush(horizonNanos, epoch, nowNanos);
+      stream.flush(watermarkNanos, epoch, nowNanos);
       isAnyAhead |= stream.peerEpoch() > epoch;
     }
     behindSinceNanos = isBehind ? behindSinceNanos : nowNanos;

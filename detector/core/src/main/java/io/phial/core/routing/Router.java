@@ -62,7 +62,7 @@ public final class Router {
   /**
    * How long a kept report waits for its answer. That ends before its client stops repeating it.
    */
-  public static final long CONFIRMATION_NANOS = ProtocolTimes.STATEMENT_NANOS * 4 / 5;
+  public static final long CONFIRMATION_NANOS = ProtocolTimes.DURABLE_REPORT_NANOS * 4 / 5;
 
   private static final long RETRY_NANOS = 250 * MILLI;
   private static final int REPEATED_OPENS_PER_TICK = 2_000;
@@ -183,13 +183,14 @@ public final class Router {
   /**
    * Creates a router without a view.
    *
-   * @param firstRun higher at each start of the node, such as the time of day in microseconds
+   * @param firstIncarnation higher at each start of the node, such as the time of day in
+   *     microseconds
    * @param requestsMax how many requests may wait for an answer
    * @param queueBytesMax the size of each stream's queue
    */
   public Router(
       String selfId,
-      long firstRun,
+      long firstIncarnation,
       int requestsMax,
       int queueBytesMax,
       Actions actions,
@@ -197,9 +198,9 @@ public final class Router {
     this.selfId = selfId;
     this.requestsMax = requestsMax;
     this.actions = actions;
-    this.streams = new PeerStreams(selfId, firstRun, queueBytesMax, this, actions);
+    this.streams = new PeerStreams(selfId, firstIncarnation, queueBytesMax, this, actions);
     // An answer to an earlier run of this node must not match a request of this one.
-    this.lastRequest = firstRun;
+    this.lastRequest = firstIncarnation;
     this.shed = new ShedInputs(nowNanos);
     this.retryNanos = nowNanos;
     this.tickNanos = nowNanos;
@@ -333,7 +334,7 @@ public final class Router {
 
   /**
    * Sends a report and calls the handler once: with the owner's reply, or with a refusal after
-   * {@link #ANSWER_NANOS}. A report that {@linkplain Report#isKept is kept} gets {@link
+   * {@link #ANSWER_NANOS}. A report that {@linkplain Report#isRetried is kept} gets {@link
    * #CONFIRMATION_NANOS}, and is still sent after that.
    */
   public void request(Report report, long waitedNanos, Consumer<Reply> handler, long nowNanos) {
@@ -361,7 +362,7 @@ public final class Router {
     if (refusal != null) {
       request.answer(refusal);
     }
-    if (refusal == null || report.isKept()) {
+    if (refusal == null || report.isRetried()) {
       holdBehindOpening(request);
       transmit(request, nowNanos);
       // Last, so that a report that cannot be encoded is not tried again and again.
@@ -372,7 +373,7 @@ public final class Router {
   /** The last quarter is for statements. Silence or the next beat makes up for the others. */
   private boolean isFull(Report report) {
     boolean isSpare =
-        !report.isKept()
+        !report.isRetried()
             || report instanceof Report.Open
             || report instanceof Report.Closed
             || report instanceof Report.BrokerMessage
@@ -553,7 +554,7 @@ public final class Router {
   }
 
   private void abandon(Request request, Reply.Refused refusal) {
-    actions.count(request.delivery.report().isKept() ? Outcome.ABANDONED : Outcome.DROPPED);
+    actions.count(request.delivery.report().isRetried() ? Outcome.ABANDONED : Outcome.DROPPED);
     request.answer(refusal);
   }
 
@@ -630,11 +631,11 @@ public final class Router {
     }
     // Only the present owner has heard enough to tell whether input from a stall is old news.
     boolean isSpent =
-        delivery.waitedNanos() > StallWatch.STALL_NANOS
+        delivery.waitedNanos() > StallDetector.STALL_NANOS
             && request.wasSent
             && request.sentTo == null;
     return isSpent
-        || ageNanos >= (delivery.report().isKept() ? Report.AGE_NANOS_MAX : ANSWER_NANOS);
+        || ageNanos >= (delivery.report().isRetried() ? Report.AGE_NANOS_MAX : ANSWER_NANOS);
   }
 
   private void announceConnections(long nowNanos) {

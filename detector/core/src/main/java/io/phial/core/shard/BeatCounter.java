@@ -1,7 +1,7 @@
 package io.phial.core.shard;
 
 import io.phial.Verdict;
-import io.phial.core.saved.Evidence;
+import io.phial.core.record.Evidence;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Profiles;
 
@@ -24,7 +24,7 @@ final class BeatCounter {
    * @param flags the client's flags before the beat
    * @param judged whether the beat ends a gap that phi judged
    */
-  void onBeat(int row, int flags, boolean judged, RowMarks marks) {
+  void onBeat(int row, int flags, boolean judged, RareRowFlags marks) {
     if (!judged || (flags & RowFlags.UNHEARD) != 0) {
       unjudged++;
       return;

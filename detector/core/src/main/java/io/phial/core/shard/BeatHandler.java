@@ -3,8 +3,9 @@ package io.phial.core.shard;
 import io.phial.Verdict;
 import io.phial.core.blind.BlindPeriod.Scope;
 import io.phial.core.blind.BlindPeriods;
-import io.phial.core.rows.RowStorage;
-import io.phial.core.saved.Evidence;
+import io.phial.core.clock.ShardClock;
+import io.phial.core.record.Evidence;
+import io.phial.core.table.RowStorage;
 import io.phial.phi.model.PhiModel;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -418,7 +419,7 @@ final class BeatHandler {
     if (IntervalLearner.isSteady(count, gap, interval)) {
       return;
     }
-    IntervalLearner.Lesson lesson =
+    IntervalLearner.Estimate lesson =
         IntervalLearner.onGap(count, clients.telling(row), gap, interval);
     records.flags(row, RowFlags.withCadence(records.flags(row), lesson.count()));
     clients.telling(row, lesson.gap());

@@ -6,13 +6,18 @@ import io.phial.common.Nanos;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.BlindPeriod;
 import io.phial.core.blind.BlindPeriods;
-import io.phial.core.rows.DeadRowQueue;
-import io.phial.core.rows.RowStorage;
-import io.phial.core.rows.TimingWheel;
-import io.phial.core.saved.EnumCodes;
-import io.phial.core.saved.Evidence;
+import io.phial.core.check.AgentCheckFailures;
+import io.phial.core.check.CheckTable;
+import io.phial.core.check.CheckWindow;
+import io.phial.core.clock.ShardClock;
+import io.phial.core.job.Job;
+import io.phial.core.record.EnumCodes;
+import io.phial.core.record.Evidence;
 import io.phial.core.shard.VerdictChange.Onset;
 import io.phial.core.spec.Profiles;
+import io.phial.core.table.DeadRowQueue;
+import io.phial.core.table.RowStorage;
+import io.phial.core.table.TimingWheel;
 import io.phial.phi.model.PhiModel;
 import io.phial.protocol.FailedCheck;
 import java.util.EnumMap;
@@ -49,14 +54,14 @@ final class ClientJudge {
   private final DeadRowQueue retired = new DeadRowQueue();
   private final ShardClock clock;
   private final Profiles profiles;
-  private final ProbeFailures probes;
+  private final AgentCheckFailures probes;
   private final CheckTable checks;
   private final BlindPeriods blind;
   private final Deadlines deadlines;
   private final ClientTraces traces;
-  private final RowMarks marks = new RowMarks();
+  private final RareRowFlags marks = new RareRowFlags();
   private final Map<BlindCause, OverdueClients> overdue = new EnumMap<>(BlindCause.class);
-  final StateVersions versions;
+  final ServiceStateVersions versions;
   private final int[] counts = new int[EnumCodes.VERDICT_COUNT];
   private Set<String> expected = Set.of();
 
@@ -72,11 +77,11 @@ final class ClientJudge {
     this.clients = clients;
     this.records = clients.records();
     this.wheel = wheel;
-    this.versions = new StateVersions(clients);
+    this.versions = new ServiceStateVersions(clients);
     this.blind = blind;
     this.clock = clock;
     this.profiles = options.allProfiles();
-    this.probes = new ProbeFailures(clients, clients::lastArrivalNanos);
+    this.probes = new AgentCheckFailures(clients, clients::lastArrivalNanos);
     this.checks = new CheckTable(clients, clock, sink::onFailedChecks);
     this.deadlines = new Deadlines(clients, blind, clock, options.reconnectGraceNanos());
     this.traces = new ClientTraces(clock, clients, deadlines);
@@ -98,7 +103,7 @@ final class ClientJudge {
     return profiles;
   }
 
-  ProbeFailures probes() {
+  AgentCheckFailures probes() {
     return probes;
   }
 
@@ -106,7 +111,7 @@ final class ClientJudge {
     return checks;
   }
 
-  RowMarks marks() {
+  RareRowFlags marks() {
     return marks;
   }
 
@@ -138,7 +143,7 @@ final class ClientJudge {
   /** Records a failed check. Its agent has found this node, so a restart explains nothing more. */
   void onFailedCheck(int row, FailedCheck check, boolean isNew) {
     probes.put(row, check, isNew || probes.neverAnswered(row));
-    Absence absence = clients.absenceIfAny(row);
+    SilenceState absence = clients.absenceIfAny(row);
     if (absence != null && deadlines.isReturning(row) && !verdict(row).isOver()) {
       if (deadlines.blindTime(row).has(BlindCause.RESTART)) {
         // The agent was looking for the cluster, so only from now on does silence count.
@@ -153,11 +158,11 @@ final class ClientJudge {
 
   /** Notes that a probe has no result. That is Phial's own trouble, so it makes nobody DEAD. */
   void onUnprobed(int row, String why) {
-    Probe probe = Objects.requireNonNull(clients.probe(row));
+    ProbeState probe = Objects.requireNonNull(clients.probe(row));
     if (!probe.isBlind()) {
-      Absence absence = clients.absenceIfAny(row);
+      SilenceState absence = clients.absenceIfAny(row);
       boolean hasWaited = absence != null && absence.wasPostponed;
-      probe.blindSinceNanos = clock.nowNanos() - (hasWaited ? BlindPeriods.PATIENCE_NANOS : 0);
+      probe.blindSinceNanos = clock.nowNanos() - (hasWaited ? BlindPeriods.ALERT_AFTER_NANOS : 0);
     }
     probe.trouble = why;
     Verdict verdict = verdict(row);
@@ -173,7 +178,7 @@ final class ClientJudge {
 
   /** Forgets what was known about a client's silence, because it has been heard. */
   void endAbsence(int row) {
-    Absence before = clients.absenceIfAny(row);
+    SilenceState before = clients.absenceIfAny(row);
     boolean wasUnheard = clients.is(row, RowFlags.UNHEARD);
     clients.set(row, RowFlags.CLOSED | RowFlags.UNHEARD, false);
     clients.endAbsence(row);
@@ -225,7 +230,7 @@ final class ClientJudge {
     if (verdict != Verdict.SUSPECT && verdict != Verdict.DEAD) {
       marks.suspectAtCeiling.clear(row);
       marks.deadAtCeiling.clear(row);
-      marks.outOfSight.clear(row);
+      marks.maybePartitioned.clear(row);
     }
     if (before) {
       retired.remove(row);
@@ -288,7 +293,7 @@ final class ClientJudge {
     return job;
   }
 
-  void keepListed(Set<String> ids) {
+  void keepRegistered(Set<String> ids) {
     expected = ids;
   }
 
@@ -381,11 +386,11 @@ final class ClientJudge {
         job.missedBeforeRun() == 0 ? "" : "; runs missed before it: " + job.missedBeforeRun();
     String reason = "still failing: " + jobReason(row, true) + missed + blindReason(row);
     job.setMissedBeforeRun(-1);
-    change(row, Verdict.DEAD, Evidence.SILENCE, reason + sightReason(row));
+    change(row, Verdict.DEAD, Evidence.SILENCE, reason + partitionReason(row));
   }
 
   /** True if the client may be alive beyond this node's reach. */
-  boolean isOutOfSight(int row) {
+  boolean mayBePartitioned(int row) {
     if (isReported(row)) {
       return false;
     } else if (isJob(row)) {
@@ -395,7 +400,7 @@ final class ClientJudge {
       return true;
     }
     return verdict(row) == Verdict.DEAD
-        ? marks.outOfSight.get(row)
+        ? marks.maybePartitioned.get(row)
         : deadlines.blindTime(row).mayBeCutOff()
             || isUnheardSinceTakeover(row)
             || blind.hasNodeGoneAfter(clients.lastHeardNanos(row));
@@ -410,13 +415,13 @@ final class ClientJudge {
     return RowFlags.evidence(records.flags(row)) == Evidence.REPORTED;
   }
 
-  private String sightReason(int row) {
-    if (!isOutOfSight(row)) {
+  private String partitionReason(int row) {
+    if (!mayBePartitioned(row)) {
       return "";
     }
     return isJob(row)
         ? ClientReasonText.mayBeElsewhere()
-        : ClientReasonText.outOfSight(isUnheardSinceTakeover(row));
+        : ClientReasonText.maybePartitioned(isUnheardSinceTakeover(row));
   }
 
   private String blindReason(int row) {
@@ -461,11 +466,11 @@ final class ClientJudge {
           numbers.graceNanos() == 0 && deadlines.phiNanos(row, to) > deadlines.ceilingNanos(row);
       (to == Verdict.DEAD ? marks.deadAtCeiling : marks.suspectAtCeiling).set(row, isAtCeiling);
     }
-    marks.outOfSight.set(row, isOutOfSight(row));
+    marks.maybePartitioned.set(row, mayBePartitioned(row));
     reason = probes.explain(row, reason) + ceilingReason(row, to) + blindReason(row);
     traces.onWorseVerdict(row);
     Evidence evidence = isClosed ? Evidence.CONNECTION_CLOSED : Evidence.SILENCE;
-    change(row, to, evidence, reason + sightReason(row));
+    change(row, to, evidence, reason + partitionReason(row));
   }
 
   /** The connection ended without a goodbye. */
@@ -501,7 +506,7 @@ final class ClientJudge {
 
   /** Counts a client's connection as closed from this instant, unless it closed before. */
   void markClosed(int row, long atNanos) {
-    Absence absence = clients.absence(row);
+    SilenceState absence = clients.absence(row);
     boolean wasClosed = clients.is(row, RowFlags.CLOSED);
     absence.closedNanos = wasClosed ? Nanos.earlier(absence.closedNanos, atNanos) : atNanos;
     clients.set(row, RowFlags.CLOSED, true);
@@ -516,10 +521,10 @@ final class ClientJudge {
     Verdict verdict = verdict(row);
     long lookNanos = deadlines.deadlineNanos(row, next(verdict));
     BlindCause cause = null;
-    Probe probe = clients.probe(row);
+    ProbeState probe = clients.probe(row);
     if (probe != null && probe.isBlind()) {
       lookNanos = nowNanos + POSTPONED_NANOS;
-      boolean isLong = nowNanos - probe.blindSinceNanos >= BlindPeriods.PATIENCE_NANOS;
+      boolean isLong = nowNanos - probe.blindSinceNanos >= BlindPeriods.ALERT_AFTER_NANOS;
       cause = isLong ? BlindCause.NOT_PROBED : null;
     } else if (lookNanos - nowNanos <= 0) {
       long againNanos = Math.max(POSTPONED_NANOS, records.size() * POSTPONED_NANOS_PER_CLIENT);
@@ -543,7 +548,7 @@ final class ClientJudge {
   }
 
   private void forgetSettled(int row) {
-    Absence absence = clients.absenceIfAny(row);
+    SilenceState absence = clients.absenceIfAny(row);
     if (absence != null && absence.isReturning && !deadlines.isReturning(row)) {
       absence.isReturning = false;
       if (!absence.isQuiet && !clients.is(row, RowFlags.CLOSED)) {
@@ -561,10 +566,10 @@ final class ClientJudge {
     long nowNanos = clock.nowNanos();
     Verdict from = verdict(row);
     Evidence before = RowFlags.evidence(records.flags(row));
-    boolean isNextRun =
+    boolean isNextIncarnation =
         from == to && (evidence == Evidence.REPORTED || to == Verdict.DEAD) && isJob(row);
     if (!mayChange(from, to)
-        && !isNextRun
+        && !isNextIncarnation
         && !(before == Evidence.TAKEOVER && clients.isProbed(row))) {
       throw new IllegalStateException("id=" + clients.id(row) + " from=" + from + " to=" + to);
     }
@@ -588,7 +593,7 @@ final class ClientJudge {
 
   /** Dates the change of state that a verdict is about to tell of. */
   private Onset onset(int row, Verdict to, long nowNanos) {
-    Probe probe = clients.probe(row);
+    ProbeState probe = clients.probe(row);
     CheckWindow window = to == Verdict.DEAD ? checks.of(row) : null;
     long missedNanos =
         Nanos.earlier(nowNanos, clients.lastArrivalNanos(row) + clients.intervalNanos(row));
@@ -619,8 +624,8 @@ final class ClientJudge {
       return new Onset(blind.startBefore(nowNanos), nowNanos);
     }
     // A beat that was due while this node was blind may have come.
-    long seenNanos = deadlines.blindTime(row).withoutCrowds().firstSeen(missedNanos);
-    Absence absence = clients.absenceIfAny(row);
+    long seenNanos = deadlines.blindTime(row).withoutMassFailures().firstSeen(missedNanos);
+    SilenceState absence = clients.absenceIfAny(row);
     if (absence != null && absence.period != null && !clients.is(row, RowFlags.CLOSED)) {
       // A record says how much of the silence was observed, but not which part.
       seenNanos =
@@ -644,7 +649,7 @@ final class ClientJudge {
    */
   long sureUntilNanos(int row) {
     long lastNanos = clients.lastArrivalNanos(row);
-    Absence absence = clients.absenceIfAny(row);
+    SilenceState absence = clients.absenceIfAny(row);
     return absence != null && absence.waitedNanos > 0
         ? lastNanos - absence.waitedNanos
         : blindSinceNanos(row, lastNanos);
@@ -692,7 +697,7 @@ final class ClientJudge {
 
   /** Returns the reason for the current verdict. */
   String explain(int row, ClientReasonText.Numbers numbers) {
-    Probe probe = clients.probe(row);
+    ProbeState probe = clients.probe(row);
     if (probe != null && verdict(row) != Verdict.LEFT) {
       return explainProbed(row, probe);
     }
@@ -701,7 +706,7 @@ final class ClientJudge {
     return (window != null && isNews ? window.describe() + "; " : "") + explainBeats(row, numbers);
   }
 
-  private String explainProbed(int row, Probe probe) {
+  private String explainProbed(int row, ProbeState probe) {
     CheckWindow window = checks.of(row);
     if (probe.isBlind()) {
       return "Phial cannot call it: " + probe.trouble;
@@ -739,13 +744,13 @@ final class ClientJudge {
           probes.explain(row, sinceSuspected(row, numbers))
               + ceilingReason(row, Verdict.SUSPECT)
               + blindReason(row)
-              + sightReason(row);
+              + partitionReason(row);
       case DEAD ->
           isReported(row)
               ? probes.explain(row, ClientReasonText.gone(""))
               : probes.explain(row, sinceSuspected(row, numbers))
                   + ceilingReason(row, Verdict.DEAD)
-                  + sightReason(row);
+                  + partitionReason(row);
     };
   }
 

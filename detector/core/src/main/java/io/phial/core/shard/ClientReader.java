@@ -1,9 +1,11 @@
 package io.phial.core.shard;
 
 import io.phial.Verdict;
-import io.phial.core.rows.RowStorage;
-import io.phial.core.saved.ClientRecord;
+import io.phial.core.clock.ShardClock;
+import io.phial.core.job.Job;
+import io.phial.core.record.ClientRecord;
 import io.phial.core.spec.ClientSpec;
+import io.phial.core.table.RowStorage;
 import io.phial.phi.model.PhiModel;
 import java.util.List;
 

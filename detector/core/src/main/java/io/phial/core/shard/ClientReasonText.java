@@ -151,7 +151,7 @@ final class ClientReasonText {
   }
 
   // A node cannot tell a peer's crash from a partition, so the text claims neither.
-  static String outOfSight(boolean takenOver) {
+  static String maybePartitioned(boolean takenOver) {
     return "; no beat received since " + (takenOver ? "the takeover" : "a node became unreachable");
   }
 

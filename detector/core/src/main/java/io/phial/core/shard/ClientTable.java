@@ -2,17 +2,20 @@ package io.phial.core.shard;
 
 import io.phial.Transport;
 import io.phial.Verdict;
-import io.phial.core.limits.SharedCapacity;
-import io.phial.core.rows.ColdFieldArena;
-import io.phial.core.rows.DeadRowQueue;
-import io.phial.core.rows.RowIndex;
-import io.phial.core.rows.RowStorage;
-import io.phial.core.rows.RowValues;
+import io.phial.core.check.CheckedClients;
+import io.phial.core.job.Job;
+import io.phial.core.job.JobTable;
+import io.phial.core.overload.SharedCapacity;
 import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.ClientType;
 import io.phial.core.spec.IntervalPreferences;
 import io.phial.core.spec.Profile;
 import io.phial.core.spec.Profiles;
-import io.phial.core.spec.Watch;
+import io.phial.core.table.ColdFieldArena;
+import io.phial.core.table.DeadRowQueue;
+import io.phial.core.table.ObjectColumn;
+import io.phial.core.table.RowIndex;
+import io.phial.core.table.RowStorage;
 import io.phial.phi.model.PhiModel;
 import io.phial.protocol.SessionMasterSecret;
 import java.util.List;
@@ -38,23 +41,23 @@ final class ClientTable implements CheckedClients {
   private final ColdFieldArena.Moved idMoved = this::idMoved;
   private int compacted;
 
-  private final RowValues<Object> attachments = new RowValues<>();
-  private final RowValues<Absence> absences = new RowValues<>();
+  private final ObjectColumn<Object> attachments = new ObjectColumn<>();
+  private final ObjectColumn<SilenceState> absences = new ObjectColumn<>();
 
   // The clients of one machine or zone share its name.
-  private final RowValues<String> machines = new RowValues<>();
-  private final RowValues<String> zones = new RowValues<>();
+  private final ObjectColumn<String> machines = new ObjectColumn<>();
+  private final ObjectColumn<String> zones = new ObjectColumn<>();
 
-  private final RowValues<String> addresses = new RowValues<>();
+  private final ObjectColumn<String> addresses = new ObjectColumn<>();
 
   /** What clients have declared who are judged by a longer interval. */
-  private final RowValues<Long> overruledNanos = new RowValues<>();
+  private final ObjectColumn<Long> overruledNanos = new ObjectColumn<>();
 
   /** The grace of each service that has a fixed timeout. */
-  private final RowValues<Long> timeoutGraceNanos = new RowValues<>();
+  private final ObjectColumn<Long> timeoutGraceNanos = new ObjectColumn<>();
 
-  private final RowValues<Probe> probes = new RowValues<>();
-  private final List<RowValues<?>> optionalValues =
+  private final ObjectColumn<ProbeState> probes = new ObjectColumn<>();
+  private final List<ObjectColumn<?>> optionalValues =
       List.of(
           attachments,
           absences,
@@ -120,15 +123,15 @@ final class ClientTable implements CheckedClients {
     attachments.set(row, value);
   }
 
-  @Nullable Absence absenceIfAny(int row) {
+  @Nullable SilenceState absenceIfAny(int row) {
     return absences.get(row);
   }
 
   /** Returns what is known about a client's present silence, for reading or writing. */
-  Absence absence(int row) {
-    Absence absence = absences.get(row);
+  SilenceState absence(int row) {
+    SilenceState absence = absences.get(row);
     if (absence == null) {
-      absence = new Absence();
+      absence = new SilenceState();
       absences.set(row, absence);
     }
     return absence;
@@ -138,11 +141,11 @@ final class ClientTable implements CheckedClients {
     absences.set(row, null);
   }
 
-  @Nullable Probe probe(int row) {
+  @Nullable ProbeState probe(int row) {
     return probes.get(row);
   }
 
-  void probe(int row, @Nullable Probe probe) {
+  void probe(int row, @Nullable ProbeState probe) {
     probes.set(row, probe);
   }
 
@@ -179,7 +182,7 @@ final class ClientTable implements CheckedClients {
 
   /** As {@link #lastArrivalNanos}, but an announced silence counts from its announcement. */
   long lastHeardNanos(int row) {
-    Absence absence = absenceIfAny(row);
+    SilenceState absence = absenceIfAny(row);
     return absence != null && absence.isQuiet ? absence.announcedNanos : lastArrivalNanos(row);
   }
 
@@ -469,11 +472,13 @@ final class ClientTable implements CheckedClients {
         watch(row));
   }
 
-  private Watch watch(int row) {
+  private ClientType watch(int row) {
     Job job = jobs.of(row);
     if (job != null) {
       return job.declaration();
     }
-    return timeoutGraceNanos(row) == 0 ? Watch.PHI : new Watch.Service(timeoutGraceNanos(row));
+    return timeoutGraceNanos(row) == 0
+        ? ClientType.PHI
+        : new ClientType.Service(timeoutGraceNanos(row));
   }
 }

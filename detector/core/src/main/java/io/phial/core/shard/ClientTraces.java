@@ -1,6 +1,8 @@
 package io.phial.core.shard;
 
-import io.phial.core.rows.RowStorage;
+import io.phial.core.clock.ShardClock;
+import io.phial.core.job.Job;
+import io.phial.core.table.RowStorage;
 import io.phial.protocol.ClientIds;
 
 /**

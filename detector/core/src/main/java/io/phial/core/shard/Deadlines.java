@@ -9,8 +9,10 @@ import io.phial.core.blind.BlindPeriod;
 import io.phial.core.blind.BlindPeriod.Scope;
 import io.phial.core.blind.BlindPeriods;
 import io.phial.core.blind.BlindTime;
-import io.phial.core.rows.RowStorage;
+import io.phial.core.clock.ShardClock;
+import io.phial.core.job.Job;
 import io.phial.core.spec.Profile;
+import io.phial.core.table.RowStorage;
 import io.phial.phi.model.PhiModel;
 import io.phial.protocol.ProtocolTimes;
 import java.util.List;
@@ -59,7 +61,7 @@ final class Deadlines {
   /** Returns when a client that stays silent gets this verdict, SUSPECT or DEAD. */
   long dueNanos(int row, Verdict verdict) {
     BlindTime blind = blindTime(row);
-    return dueNanos(row, verdict, verdict == Verdict.DEAD ? blind : blind.withoutCrowds());
+    return dueNanos(row, verdict, verdict == Verdict.DEAD ? blind : blind.withoutMassFailures());
   }
 
   /** Returns when it would get this verdict if this node had never been blind. */
@@ -91,7 +93,7 @@ final class Deadlines {
     }
     silenceNanos = Math.min(silenceNanos, clients.silenceNanosMax(row));
     if (isDead && mayBeDaily(row)) {
-      silenceNanos = BrokerClients.AWAITED_NANOS;
+      silenceNanos = BrokerMessageHandler.AWAITED_NANOS;
     }
 
     long deadlineNanos = lastNanos + silenceNanos + blind.excusedNanos();
@@ -139,7 +141,7 @@ final class Deadlines {
   /** Returns the blind time of a client's present silence. The next call changes the result. */
   BlindTime blindTime(int row) {
     found.clear();
-    Absence absence = clients.absenceIfAny(row);
+    SilenceState absence = clients.absenceIfAny(row);
     BlindPeriod own = absence == null ? null : absence.period;
     // While another node observed the client, it did not matter that this one was blind.
     boolean isTakenOver = own != null && own.cause() != BlindCause.NODE_LOST;
@@ -177,7 +179,7 @@ final class Deadlines {
       }
       // Each new owner sees the same crowd again, and so does the end of the wait after a restart.
       if (found.has(BlindCause.CROWD) && (absence.wasSuspect || found.has(BlindCause.RESTART))) {
-        found.endCrowdsAt(deadlineNanos(row, Verdict.DEAD) + BlindPeriods.CROWD_NANOS);
+        found.endMassFailuresAt(deadlineNanos(row, Verdict.DEAD) + BlindPeriods.MASS_FAILURE_NANOS);
       }
     }
     return found;
@@ -227,7 +229,7 @@ final class Deadlines {
   }
 
   private boolean isDisconnected(int row) {
-    Absence absence = clients.absenceIfAny(row);
+    SilenceState absence = clients.absenceIfAny(row);
     return absence != null && absence.isDisconnected;
   }
 
@@ -237,7 +239,7 @@ final class Deadlines {
 
   /** Whether a client from a record is unheard, or has been heard too briefly to have settled. */
   boolean isReturning(int row) {
-    Absence absence = clients.absenceIfAny(row);
+    SilenceState absence = clients.absenceIfAny(row);
     return absence != null
         && absence.isReturning
         && (clients.is(row, RowFlags.UNHEARD)
@@ -327,10 +329,10 @@ final class Deadlines {
   boolean isPostponedTooLong(int row) {
     long nowNanos = clock.nowNanos();
     long nanos = nowNanos - deadlineNanos(row, Verdict.DEAD);
-    if (nanos < BlindPeriods.PATIENCE_NANOS || dueNanos(row, Verdict.DEAD) - nowNanos <= 0) {
+    if (nanos < BlindPeriods.ALERT_AFTER_NANOS || dueNanos(row, Verdict.DEAD) - nowNanos <= 0) {
       return false;
     }
-    Absence absence = clients.absenceIfAny(row);
+    SilenceState absence = clients.absenceIfAny(row);
     if (absence == null || absence.period == null || absence.wasPostponed) {
       return true;
     } else if (blindTime(row).has(BlindCause.RESTART) || clients.jobs().contains(row)) {
@@ -338,7 +340,7 @@ final class Deadlines {
       return nowNanos - absence.period.causeEndNanos() >= FIRST_REPORTS_NANOS;
     }
     // A healthy client's record is old at a takeover, and its age is no such wait.
-    return nanos - absence.unsavedNanos >= BlindPeriods.PATIENCE_NANOS;
+    return nanos - absence.unsavedNanos >= BlindPeriods.ALERT_AFTER_NANOS;
   }
 
   /** Returns phi at an instant of the present silence. Blind time does not raise it. */
@@ -353,7 +355,7 @@ final class Deadlines {
     long dueNanos = clients.lastArrivalNanos(row) + clients.intervalNanos(row);
     long countedNanos = atNanos;
     if (atNanos - dueNanos > 0 && !RowFlags.verdict(clients.records().flags(row)).isOver()) {
-      BlindTime blind = blindTime(row).withoutCrowds();
+      BlindTime blind = blindTime(row).withoutMassFailures();
       countedNanos -= blind.nanosBetween(dueNanos, atNanos) + blind.excusedNanos();
     }
     long graceNanos = clients.timeoutGraceNanos(row);

@@ -3,11 +3,11 @@ package io.phial.core.shard;
 import static io.phial.common.Nanos.MILLI;
 
 import io.phial.common.DurationText;
-import io.phial.core.rows.RowStorage;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.IntervalPreferences;
 import io.phial.core.spec.IntervalRule;
 import io.phial.core.spec.Profile;
+import io.phial.core.table.RowStorage;
 import io.phial.phi.model.PhiModel;
 import io.phial.protocol.IntervalCode;
 import java.time.Duration;

@@ -28,7 +28,7 @@ final class IntervalLearner {
    * @param gap the new candidate gap, in units of 0.1 ms
    * @param intervalNanos the new interval, or 0 if unchanged
    */
-  record Lesson(int count, int gap, long intervalNanos) {}
+  record Estimate(int count, int gap, long intervalNanos) {}
 
   /** True when this gap changes nothing: the usual case, which allocates nothing. */
   static boolean isSteady(int count, long gapNanos, long intervalNanos) {
@@ -37,18 +37,20 @@ final class IntervalLearner {
   }
 
   /** Processes a gap for which {@link #isSteady} returned false. */
-  static Lesson onGap(int count, int telling, long gapNanos, long intervalNanos) {
+  static Estimate onGap(int count, int telling, long gapNanos, long intervalNanos) {
     int gap = (int) Math.min(Integer.MAX_VALUE, gapNanos / UNIT_NANOS);
     if (count < KNOWN) {
       int largest = Math.max(gap, telling);
-      return new Lesson(count + 1, largest, count + 1 == KNOWN ? largest * UNIT_NANOS : 0);
+      return new Estimate(count + 1, largest, count + 1 == KNOWN ? largest * UNIT_NANOS : 0);
     }
     if (isSteady(KNOWN, gapNanos, intervalNanos)) {
-      return new Lesson(KNOWN, 0, 0);
+      return new Estimate(KNOWN, 0, 0);
     }
     if (Math.abs((double) gap - telling) > AGREE * telling) {
-      return new Lesson(KNOWN + 1, gap, 0);
+      return new Estimate(KNOWN + 1, gap, 0);
     }
-    return count < KNOWN + CHANGE ? new Lesson(count + 1, gap, 0) : new Lesson(KNOWN, 0, gapNanos);
+    return count < KNOWN + CHANGE
+        ? new Estimate(count + 1, gap, 0)
+        : new Estimate(KNOWN, 0, gapNanos);
   }
 }

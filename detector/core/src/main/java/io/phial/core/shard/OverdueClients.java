@@ -2,8 +2,8 @@ package io.phial.core.shard;
 
 import io.phial.common.FairShares;
 import io.phial.common.Nanos;
-import io.phial.core.blind.Blindness;
-import io.phial.core.blind.Blindness.Overdue;
+import io.phial.core.blind.ProlongedBlindness;
+import io.phial.core.blind.ProlongedBlindness.Overdue;
 import io.phial.protocol.ClientIds;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -21,7 +21,7 @@ final class OverdueClients {
   void add(String id, long nowNanos) {
     sinceNanos.put(id, nowNanos);
     shares.add(id, ClientIds.tenant(id));
-    if (shares.size() > Blindness.NAMED_MAX) {
+    if (shares.size() > ProlongedBlindness.NAMED_MAX) {
       sinceNanos.remove(shares.evict());
     }
   }

@@ -6,14 +6,17 @@ import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.BlindPeriod;
-import io.phial.core.memory.MajorityClock;
-import io.phial.core.rows.RowStorage;
-import io.phial.core.saved.ClientRecord;
-import io.phial.core.saved.Evidence;
-import io.phial.core.saved.PastVerdict;
+import io.phial.core.check.AgentCheckFailures;
+import io.phial.core.clock.MajorityClock;
+import io.phial.core.clock.ShardClock;
+import io.phial.core.job.Job;
+import io.phial.core.record.ClientRecord;
+import io.phial.core.record.Evidence;
+import io.phial.core.record.LastVerdict;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.IntervalPreferences;
 import io.phial.core.spec.Schedule;
+import io.phial.core.table.RowStorage;
 import io.phial.phi.model.PhiModel;
 import io.phial.protocol.FailedCheck;
 import java.util.Objects;
@@ -113,11 +116,11 @@ final class RegistrationHandler {
     if (row == NONE) {
       return;
     }
-    boolean isNextRun =
+    boolean isNextIncarnation =
         judge.verdict(row) == Verdict.LEFT
             && spec.incarnation() != 0
             && spec.incarnation() != clients.incarnation(row);
-    if (isNextRun) {
+    if (isNextIncarnation) {
       declareAgain(row, spec);
       judge.endAbsence(row);
     } else if (clients.isViaBroker(row)) {
@@ -127,15 +130,15 @@ final class RegistrationHandler {
         judge.arm(row);
       }
     }
-    if (known == NONE || isNextRun) {
+    if (known == NONE || isNextIncarnation) {
       start(row, spec);
       long waitNanos =
           Math.min(check.waitMillis() * 1_000_000L, clients.profile(row).silenceNanosMax());
       PhiModel.shift(records.page(row), records.at(row), waitNanos);
       judge.arm(row);
     }
-    judge.onFailedCheck(row, check, known == NONE || isNextRun || judge.hasNeverCome(row));
-    if (isNextRun) {
+    judge.onFailedCheck(row, check, known == NONE || isNextIncarnation || judge.hasNeverCome(row));
+    if (isNextIncarnation) {
       judge.change(row, Verdict.UNKNOWN, Evidence.REGISTERED, judge.probes().explain(row, ""));
     }
     conclude(row, spec, check);
@@ -214,7 +217,7 @@ final class RegistrationHandler {
     int row = clients.rowOf(spec.id()) == NONE ? add(spec) : NONE;
     if (row != NONE) {
       start(row, spec);
-      judge.marks().outOfSight.set(row, judge.blind().isNodeAway());
+      judge.marks().maybePartitioned.set(row, judge.blind().isNodeAway());
       judge.change(row, Verdict.DEAD, Evidence.REGISTERED, ClientReasonText.neverCame());
     }
   }
@@ -239,7 +242,9 @@ final class RegistrationHandler {
   private void start(int row, ClientSpec spec) {
     boolean declared = spec.intervalNanos() > 0;
     long assumed =
-        spec.terms().viaBroker() ? BrokerClients.ASSUMED_NANOS : options.learnIntervalNanosMax();
+        spec.terms().viaBroker()
+            ? BrokerMessageHandler.ASSUMED_NANOS
+            : options.learnIntervalNanosMax();
     long interval = declared ? spec.intervalNanos() : assumed;
     PhiModel.start(records.page(row), records.at(row), interval, clock.nowNanos());
     pacing.begins(row, interval);
@@ -289,7 +294,7 @@ final class RegistrationHandler {
       judge.checks().restore(row, record.checks(), record.isOver(), nowEpochMillis);
     }
     if (record.neverAnswered()) {
-      judge.probes().put(row, ProbeFailures.RESTORED, true);
+      judge.probes().put(row, AgentCheckFailures.RESTORED, true);
     }
     // The record's number stops replays, but the client may have sent higher ones since. Without
     // a number, assume that it has used its session.
@@ -316,7 +321,7 @@ final class RegistrationHandler {
     if (record.isOver()) {
       return;
     }
-    Absence absence = clients.absence(row);
+    SilenceState absence = clients.absence(row);
     long blindNanos = Math.max(0, silenceNanos - observedNanos);
     absence.period =
         BlindPeriod.ofOne(BlindCause.TAKEOVER, nowNanos - blindNanos, nowNanos, returnNanos);
@@ -332,7 +337,7 @@ final class RegistrationHandler {
     absence.isQuiet = quietNanos > 0;
     absence.announcedNanos = nowNanos - Long.MAX_VALUE / 4;
     judge.marks().savedUnknown.set(row, record.verdict() == Verdict.UNKNOWN);
-    PastVerdict last = record.last();
+    LastVerdict last = record.last();
     if (record.verdict() == Verdict.SUSPECT
         && last != null
         && last.verdict() == Verdict.SUSPECT
@@ -380,7 +385,7 @@ final class RegistrationHandler {
     Verdict verdict = record.verdict();
     // A verdict that was published survives the takeover, so its end must be published too.
     Evidence evidence = record.isPublishedAlive() ? Evidence.TAKEOVER : Evidence.SILENCE;
-    PastVerdict last = record.last();
+    LastVerdict last = record.last();
     boolean isFailing = verdict == Verdict.DEAD || verdict == Verdict.SUSPECT;
     if (isFailing && last != null && last.verdict() == verdict) {
       evidence = last.evidence();

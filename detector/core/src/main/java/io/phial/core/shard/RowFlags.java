@@ -1,9 +1,9 @@
 package io.phial.core.shard;
 
 import io.phial.Verdict;
-import io.phial.core.rows.RowStorage;
-import io.phial.core.saved.EnumCodes;
-import io.phial.core.saved.Evidence;
+import io.phial.core.record.EnumCodes;
+import io.phial.core.record.Evidence;
+import io.phial.core.table.RowStorage;
 
 /** The 20 state bits of a client record. */
 final class RowFlags {

@@ -40,10 +40,10 @@ public final class SessionAllocator {
    * @param session the session to send to the client; 0 if none is free
    * @param current the session it stays registered under until it uses the new one
    */
-  public record Given(int session, int current) {}
+  public record Allocation(int session, int current) {}
 
   /** Chooses the session of a client that registers. */
-  public Given give(Shard shard, ClientSpec spec) {
+  public Allocation give(Shard shard, ClientSpec spec) {
     int row = shard.rowOf(spec.id());
     if (row != Shard.NONE) {
       ClientSpec known = shard.spec(row);
@@ -53,11 +53,11 @@ public final class SessionAllocator {
       boolean isFree = next == session || shard.rowOfSession(next) == Shard.NONE;
 
       if (session != 0 && isFree && isSameLife(shard.verdict(row), known, spec.incarnation())) {
-        return new Given(next, session);
+        return new Allocation(next, session);
       }
     }
     int fresh = unused(shard, spec);
-    return new Given(fresh, fresh);
+    return new Allocation(fresh, fresh);
   }
 
   /**

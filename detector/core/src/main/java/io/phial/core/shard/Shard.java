@@ -5,16 +5,21 @@ import io.phial.common.Nanos;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.BlindPeriod;
 import io.phial.core.blind.BlindPeriods;
-import io.phial.core.blind.Blindness;
-import io.phial.core.blind.Blindness.Overdue;
-import io.phial.core.limits.SharedCapacity;
-import io.phial.core.rows.RowStorage;
-import io.phial.core.rows.TimingWheel;
-import io.phial.core.saved.ClientRecord;
-import io.phial.core.saved.Evidence;
+import io.phial.core.blind.ProlongedBlindness;
+import io.phial.core.blind.ProlongedBlindness.Overdue;
+import io.phial.core.check.CheckTable;
+import io.phial.core.check.CheckWindow;
+import io.phial.core.clock.ShardClock;
+import io.phial.core.job.Job;
+import io.phial.core.job.JobTable;
+import io.phial.core.overload.SharedCapacity;
+import io.phial.core.record.ClientRecord;
+import io.phial.core.record.Evidence;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
-import io.phial.core.spec.SpecBounds;
+import io.phial.core.spec.SpecValidator;
+import io.phial.core.table.RowStorage;
+import io.phial.core.table.TimingWheel;
 import io.phial.phi.model.PhiModel;
 import io.phial.protocol.CheckResults;
 import io.phial.protocol.FailedCheck;
@@ -72,11 +77,11 @@ public final class Shard {
   private final ClientJudge judge;
   private final IntervalAdjuster pacing;
   private final BeatHandler beats;
-  private final BrokerClients broker;
+  private final BrokerMessageHandler broker;
   private final RegistrationHandler registrations;
   private final ClientReader reader;
-  private final JobRuns runs;
-  private final ProbedClients probed;
+  private final JobRunHandler runs;
+  private final ProbeResultHandler probed;
   private final TimingWheel.Due onDue = this::onDue;
   private final ClientTable.Moved onMoved;
   private boolean hasClockStepped;
@@ -99,11 +104,11 @@ public final class Shard {
     this.pacing = new IntervalAdjuster(clients, judge);
     this.beats = new BeatHandler(clock, clients, judge, pacing);
     this.registrations = new RegistrationHandler(options, clock, clients, judge, pacing, beats);
-    this.broker = new BrokerClients(clock, clients, judge, beats);
+    this.broker = new BrokerMessageHandler(clock, clients, judge, beats);
     this.reader = new ClientReader(clock, clients, judge, pacing);
-    this.probed = new ProbedClients(clock, clients, judge, beats, registrations);
+    this.probed = new ProbeResultHandler(clock, clients, judge, beats, registrations);
     this.onMoved = judge::moved;
-    this.runs = new JobRuns(clock, clients, judge, beats);
+    this.runs = new JobRunHandler(clock, clients, judge, beats);
   }
 
   /**
@@ -120,7 +125,7 @@ public final class Shard {
    *     nothing changed
    */
   public int register(ClientSpec spec, long nowNanos) {
-    SpecBounds.check(spec);
+    SpecValidator.check(spec);
     if (spec.isJob()) {
       throw new IllegalArgumentException("a job has runs, not beats: id=" + spec.id());
     }
@@ -138,7 +143,7 @@ public final class Shard {
    * @throws IllegalArgumentException when id or interval are out of bounds; nothing changed
    */
   public int restore(ClientRecord record, long returnNanos, long nowNanos, long nowEpochMillis) {
-    SpecBounds.check(record.spec());
+    SpecValidator.check(record.spec());
     clock.input(nowNanos);
     int row = registrations.restore(record, returnNanos, nowEpochMillis);
     if (probed.isExpected(record.spec().id())) {
@@ -154,7 +159,7 @@ public final class Shard {
    * so an agent that dies or restarts cannot put off the verdict.
    */
   public void onProbeFailed(ClientSpec spec, FailedCheck check, long nowNanos) {
-    SpecBounds.check(spec);
+    SpecValidator.check(spec);
     clock.input(nowNanos);
     registrations.probeFailed(spec, check);
   }
@@ -172,13 +177,13 @@ public final class Shard {
   }
 
   /** Returns the input for the services that Phial probes. */
-  public ProbedClients probed() {
+  public ProbeResultHandler probed() {
     return probed;
   }
 
   /** Keeps these clients listed while they are DEAD or LEFT. Replaces the previous set. */
-  public void keepListed(Set<String> ids) {
-    judge.keepListed(ids);
+  public void keepRegistered(Set<String> ids) {
+    judge.keepRegistered(ids);
   }
 
   /**
@@ -210,20 +215,20 @@ public final class Shard {
    * @return the row, or {@link #NONE} if the shard is full
    */
   public int declareJob(ClientSpec spec, long nowNanos) {
-    SpecBounds.check(spec);
+    SpecValidator.check(spec);
     clock.input(nowNanos);
     return registrations.declareJob(clients.jobs().scheduled(spec));
   }
 
   /** Returns the input for the runs of jobs. */
-  public JobRuns runs() {
+  public JobRunHandler runs() {
     return runs;
   }
 
   /** Lists an expected client as DEAD, unless it is listed already or the shard is full. */
   public void onMissing(String id, long nowNanos) {
     ClientSpec spec = ClientSpec.of(id);
-    SpecBounds.check(spec);
+    SpecValidator.check(spec);
     clock.input(nowNanos);
     registrations.missing(spec);
   }
@@ -342,7 +347,7 @@ public final class Shard {
     if (intervalNanos == 0) {
       throw new IllegalArgumentException("intervalNanos must be above 0, was 0");
     }
-    SpecBounds.checkInterval(intervalNanos);
+    SpecValidator.checkInterval(intervalNanos);
     clock.input(nowNanos);
     return beats.onAnnounced(row, sequence, intervalNanos, 0);
   }
@@ -364,7 +369,7 @@ public final class Shard {
   /** Returns whether the last that was heard of a client is the announcement of a silence. */
   public boolean isQuiet(int row) {
     records.check(row);
-    Absence absence = clients.absenceIfAny(row);
+    SilenceState absence = clients.absenceIfAny(row);
     return absence != null && absence.isQuiet;
   }
 
@@ -393,7 +398,7 @@ public final class Shard {
   /** Returns whether {@link #onStillConnected} has withdrawn a close since the last beat. */
   public boolean isStillConnected(int row) {
     records.check(row);
-    Absence absence = clients.absenceIfAny(row);
+    SilenceState absence = clients.absenceIfAny(row);
     return absence != null && absence.isStillConnected;
   }
 
@@ -495,7 +500,7 @@ public final class Shard {
   public void onRefused(String id, long sinceNanos, long waitNanos, long nowNanos) {
     int row = rowOf(id);
     if (row != NONE && !verdict(row).isOver() && !clients.jobs().contains(row)) {
-      Absence absence = clients.absence(row);
+      SilenceState absence = clients.absence(row);
       absence.refusal = blind.refusal(absence.refusal, sinceNanos, waitNanos, nowNanos);
     }
   }
@@ -506,12 +511,12 @@ public final class Shard {
   }
 
   /**
-   * Returns the causes that have lasted for {@link BlindPeriods#PATIENCE_NANOS}, or have postponed
-   * a verdict for so long. Each must become an alert. A backlog of verdicts that is this old counts
-   * as a stall.
+   * Returns the causes that have lasted for {@link BlindPeriods#ALERT_AFTER_NANOS}, or have
+   * postponed a verdict for so long. Each must become an alert. A backlog of verdicts that is this
+   * old counts as a stall.
    */
-  public List<Blindness> blindness(long nowNanos) {
-    List<Blindness> all = new ArrayList<>();
+  public List<ProlongedBlindness> blindness(long nowNanos) {
+    List<ProlongedBlindness> all = new ArrayList<>();
     for (BlindCause cause : BlindCause.values()) {
       int[] jumped = cause == BlindCause.CLOCK_JUMP ? jumpedRuns(nowNanos) : null;
       int postponed =
@@ -520,7 +525,7 @@ public final class Shard {
               : judge.marks().countPostponed(cause) + blind.waitsPostponed(cause).size();
       // A cause that goes on was last recorded at a tick.
       BlindPeriod period =
-          cause == BlindCause.STALL && wheel.lagNanos() >= BlindPeriods.PATIENCE_NANOS
+          cause == BlindCause.STALL && wheel.lagNanos() >= BlindPeriods.ALERT_AFTER_NANOS
               ? BlindPeriod.ofOne(cause, nowNanos - wheel.lagNanos(), nowNanos, 0)
               : blind.lastLong(cause, nowNanos - Nanos.SECOND);
       boolean isOngoing = period != null;
@@ -532,7 +537,7 @@ public final class Shard {
         }
         IntStream rows = jumped != null ? IntStream.of(jumped) : judge.marks().postponedRows(cause);
         List<Overdue> overdue = overdue(cause, rows, nowNanos);
-        all.add(Blindness.of(cause, postponed, overdue, isOngoing, period, nowNanos));
+        all.add(ProlongedBlindness.of(cause, postponed, overdue, isOngoing, period, nowNanos));
       }
     }
     return all;
@@ -666,7 +671,7 @@ public final class Shard {
   }
 
   /** Returns the versions of the services. */
-  public StateVersions versions() {
+  public ServiceStateVersions versions() {
     return judge.versions;
   }
 
@@ -703,7 +708,7 @@ public final class Shard {
   }
 
   /** Returns the input for clients behind an MQTT broker. */
-  public BrokerClients broker() {
+  public BrokerMessageHandler broker() {
     return broker;
   }
 
@@ -768,9 +773,9 @@ public final class Shard {
   }
 
   /** Returns whether an observed interval has replaced the client's declared one. */
-  public boolean isFoundOut(int row) {
+  public boolean isIntervalOverridden(int row) {
     records.check(row);
-    return PhiModel.isFoundOut(records.page(row), records.at(row));
+    return PhiModel.isIntervalOverridden(records.page(row), records.at(row));
   }
 
   /** Returns the interval that a client has declared if it is judged by a longer one, or else 0. */
@@ -812,9 +817,9 @@ public final class Shard {
    * has arrived since a takeover or since a node went away. SUSPECT and DEAD verdicts for such a
    * client are partial.
    */
-  public boolean isOutOfSight(int row) {
+  public boolean mayBePartitioned(int row) {
     records.check(row);
-    return judge.isOutOfSight(row);
+    return judge.mayBePartitioned(row);
   }
 
   /** Returns whether verdicts are still suspended after a stall. */

@@ -1,7 +1,7 @@
 package io.phial.core.shard;
 
 import io.phial.common.FairShares;
-import io.phial.core.rows.RowStorage;
+import io.phial.core.table.RowStorage;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Objects;

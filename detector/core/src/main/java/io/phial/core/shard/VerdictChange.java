@@ -1,7 +1,7 @@
 package io.phial.core.shard;
 
 import io.phial.Verdict;
-import io.phial.core.saved.Evidence;
+import io.phial.core.record.Evidence;
 
 /**
  * A change of one client's verdict with its evidence. Immutable.

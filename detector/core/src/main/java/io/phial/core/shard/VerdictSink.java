@@ -1,6 +1,6 @@
 package io.phial.core.shard;
 
-import io.phial.core.saved.SavedChecks;
+import io.phial.core.record.SavedChecks;
 
 /** Receives a shard's verdict changes synchronously on the shard's thread. */
 @FunctionalInterface

@@ -35,7 +35,7 @@ public record ClientSpec(
     String machine,
     String address,
     IntervalPreferences terms,
-    Watch watch) {
+    ClientType watch) {
   /** The highest profile number. */
   public static final int PROFILE_MAX = 15;
 
@@ -86,7 +86,7 @@ public record ClientSpec(
         "",
         "",
         IntervalPreferences.NONE,
-        Watch.PHI);
+        ClientType.PHI);
   }
 
   /** Returns a copy with the given interval preferences. */
@@ -116,11 +116,11 @@ public record ClientSpec(
   /** Returns a copy with the given grace, 0 to {@link #JOB_NANOS_MAX}. It keeps its kind. */
   public ClientSpec withGrace(long nanos) {
     return withWatch(
-        isJob() ? new Watch.Job(nanos, cron(), runNanosMax()) : new Watch.Service(nanos));
+        isJob() ? new ClientType.Job(nanos, cron(), runNanosMax()) : new ClientType.Service(nanos));
   }
 
   /** Returns a copy of the given kind. */
-  public ClientSpec withWatch(Watch value) {
+  public ClientSpec withWatch(ClientType value) {
     return with(session, incarnation, intervalNanos, profile, zone, terms, value);
   }
 
@@ -128,13 +128,13 @@ public record ClientSpec(
   public ClientSpec withSchedule(Schedule schedule) {
     Cron times = schedule.cron().isEmpty() ? null : Cron.of(schedule.cron(), schedule.zone());
     return withProfile(profile, times == null ? schedule.intervalNanos() : times.gapNanosMax())
-        .withWatch(new Watch.Job(schedule.graceNanos(), times, schedule.runNanosMax()));
+        .withWatch(new ClientType.Job(schedule.graceNanos(), times, schedule.runNanosMax()));
   }
 
   /** Returns this spec as that of a job, with a grace even if it has declared none. */
   public ClientSpec asJob() {
     long nanos = graceNanos() > 0 ? graceNanos() : UNSCHEDULED_GRACE_NANOS;
-    return withWatch(new Watch.Job(nanos, cron(), runNanosMax()));
+    return withWatch(new ClientType.Job(nanos, cron(), runNanosMax()));
   }
 
   /** Returns a copy with the given machine. */
@@ -165,7 +165,7 @@ public record ClientSpec(
 
   /** Returns a copy that is a job with these times and this longest run time. */
   public ClientSpec withRuns(@Nullable Cron times, long nanosMax) {
-    return withWatch(new Watch.Job(graceNanos(), times, nanosMax));
+    return withWatch(new ClientType.Job(graceNanos(), times, nanosMax));
   }
 
   private ClientSpec with(
@@ -175,7 +175,7 @@ public record ClientSpec(
       String profile,
       String zone,
       IntervalPreferences terms,
-      Watch watch) {
+      ClientType watch) {
     return new ClientSpec(
         id, session, life, transport, interval, anonymous, profile, zone, machine, address, terms,
         watch);
@@ -183,7 +183,7 @@ public record ClientSpec(
 
   /** Returns whether the client is a job. Otherwise it is a service. */
   public boolean isJob() {
-    return watch instanceof Watch.Job;
+    return watch instanceof ClientType.Job;
   }
 
   /** Returns whether the client is a service that a fixed timeout judges instead of phi. */
@@ -198,12 +198,12 @@ public record ClientSpec(
 
   /** Returns the times of a job's runs, or null. */
   public @Nullable Cron cron() {
-    return watch instanceof Watch.Job job ? job.cron() : null;
+    return watch instanceof ClientType.Job job ? job.cron() : null;
   }
 
   /** Returns the longest run time of a job, or 0 for the default and for a service. */
   public long runNanosMax() {
-    return watch instanceof Watch.Job job ? job.runNanosMax() : 0;
+    return watch instanceof ClientType.Job job ? job.runNanosMax() : 0;
   }
 
   /** Returns the grace of a job that declares none: half its interval, and at least a second. */

@@ -267,19 +267,19 @@ public final class Cron {
    * once, and single minutes only where the clocks change.
    */
   public long countRuns(long afterMinute, long lastMinute) {
-    long span = lastMinute - afterMinute;
+    long range = lastMinute - afterMinute;
     long offset = offsetMinutes(lastMinute);
     // Within a week, the clocks do not change and change back.
     boolean isPlain =
-        span <= 7 * DAY_MINUTES && offset == offsetMinutes(afterMinute - SHIFT_MINUTES_MAX);
-    if (!isPlain && span > 1) {
-      long middle = afterMinute + span / 2;
+        range <= 7 * DAY_MINUTES && offset == offsetMinutes(afterMinute - SHIFT_MINUTES_MAX);
+    if (!isPlain && range > 1) {
+      long middle = afterMinute + range / 2;
       return countRuns(afterMinute, middle) + countRuns(middle, lastMinute);
     }
     long last = lastMinute + offset;
     long minute = afterMinute + Math.min(offset, offsetMinutes(afterMinute)) + 1;
     long count = 0;
-    for (long step; span > 0 && minute <= last; minute += step) {
+    for (long step; range > 0 && minute <= last; minute += step) {
       step = isPlain ? Math.min(60 - minute % 60, last + 1 - minute) : 1;
       int runs = Long.bitCount((minutes >>> (minute % 60)) & ((1L << step) - 1));
       if (runs > 0 && has(hours, minute / 60 % 24) && isRunDay(minute / DAY_MINUTES)) {

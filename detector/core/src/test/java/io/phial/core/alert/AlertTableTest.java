@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.alert.Alert.Kind;
 import io.phial.core.alert.AlertTable.Condition;
-import io.phial.core.alert.Findings.Explanation;
-import io.phial.core.alert.Survey.Coverage;
+import io.phial.core.alert.HealthSurvey.Coverage;
+import io.phial.core.alert.ScanResult.Explanation;
 import io.phial.core.health.Health;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -38,7 +38,7 @@ class AlertTableTest {
       nowMillis += 1_000;
       Set<String> watched = table.interest().watched();
       Set<String> toExplain = table.interest().toExplain();
-      Tally tally = new Tally(1_024);
+      FailureCounts tally = new FailureCounts(1_024);
       Map<String, Health> states = new HashMap<>();
       Map<String, Explanation> explanations = new HashMap<>();
       listed.forEach(
@@ -54,9 +54,9 @@ class AlertTableTest {
                   new Explanation("silent", "log of " + id, "z1", machines.getOrDefault(id, "")));
             }
           });
-      var found = new Findings(tally.counts(), states, explanations, Map.of(), List.of());
+      var found = new ScanResult(tally.counts(), states, explanations, Map.of(), List.of());
       table.step(
-          new AlertTable.Present(
+          new AlertTable.Input(
               found,
               conditions,
               List.of(),
@@ -147,7 +147,7 @@ class AlertTableTest {
     pass(1);
 
     assertThat(table.rows())
-        .map(AlertTable.Row::recoveredAtMillis)
+        .map(AlertTable.SavedAlert::recoveredAtMillis)
         .containsExactly(recoveredMillis);
   }
 
@@ -197,7 +197,7 @@ class AlertTableTest {
     fail("web/0");
     listed.put("web/0", Health.WELL);
     pass(STEADY_SECONDS + 1);
-    set(Health.DEAD, "web/", 0, AlertTable.FOLD_MIN);
+    set(Health.DEAD, "web/", 0, AlertTable.GROUPED_MIN);
     pass(1);
     listed.put("web/another", Health.DEAD);
     pass(1);
@@ -482,7 +482,7 @@ class AlertTableTest {
 
   @Test
   void shouldNameATenantsFewFailuresBehindTheFloodOfAnother() {
-    Tally tally = new Tally(1_024);
+    FailureCounts tally = new FailureCounts(1_024);
     IntStream.range(0, 5_000).forEach(i -> tally.add("shop/" + i % 50 + "/" + i, "", false));
     IntStream.range(0, 9).forEach(i -> tally.add("bank/" + i, "", false));
 

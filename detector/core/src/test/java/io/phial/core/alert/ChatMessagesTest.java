@@ -2,9 +2,9 @@ package io.phial.core.alert;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.alert.Notifier.News;
-import io.phial.core.alert.Notifier.Notice;
-import io.phial.core.alert.Survey.Coverage;
+import io.phial.core.alert.HealthSurvey.Coverage;
+import io.phial.core.alert.NotificationScheduler.Notification;
+import io.phial.core.alert.NotificationScheduler.Update;
 import io.phial.core.health.Health;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,9 +24,10 @@ class ChatMessagesTest {
   private static final long REMIND_MILLIS = 25 * 60_000;
 
   private final Map<String, Health> listed = new LinkedHashMap<>();
-  private final List<List<Notice>> messages = new ArrayList<>();
+  private final List<List<Notification>> messages = new ArrayList<>();
   private AlertTable table = new AlertTable(STEADY_MILLIS, false, List.of());
-  private Notifier chat = new Notifier(false, REMIND_MILLIS, false, Notifier.State.EMPTY);
+  private NotificationScheduler chat =
+      new NotificationScheduler(false, REMIND_MILLIS, false, NotificationScheduler.State.EMPTY);
   private String machine = "";
   private boolean isAway;
   private long nowMillis = 1_000_000_000_000L;
@@ -35,7 +36,7 @@ class ChatMessagesTest {
     for (int i = 0; i < seconds; i++) {
       nowMillis += 1_000;
       table.step(present(), nowMillis);
-      List<Notice> notices = chat.poll(table.alerts(), any -> false, nowMillis);
+      List<Notification> notices = chat.poll(table.alerts(), any -> false, nowMillis);
       if (!notices.isEmpty() && isAway) {
         chat.onFailed(0, nowMillis);
       } else if (!notices.isEmpty()) {
@@ -46,9 +47,9 @@ class ChatMessagesTest {
     }
   }
 
-  private AlertTable.Present present() {
+  private AlertTable.Input present() {
     Set<String> watched = table.interest().watched();
-    Tally tally = new Tally(1_024);
+    FailureCounts tally = new FailureCounts(1_024);
     Map<String, Health> states = new HashMap<>();
     listed.forEach(
         (id, state) -> {
@@ -58,8 +59,8 @@ class ChatMessagesTest {
             tally.add(id, id.startsWith("g") ? machine : "", false);
           }
         });
-    var found = new Findings(tally.counts(), states, Map.of(), Map.of(), List.of());
-    return new AlertTable.Present(
+    var found = new ScanResult(tally.counts(), states, Map.of(), Map.of(), List.of());
+    return new AlertTable.Input(
         found, List.of(), List.of(), Set.of(), id -> false, id -> false, Coverage.WHOLE);
   }
 
@@ -182,20 +183,20 @@ class ChatMessagesTest {
     listed.put("shop/stays", Health.DEAD);
     pass(30);
     table = new AlertTable(STEADY_MILLIS, false, table.rows());
-    chat = new Notifier(false, REMIND_MILLIS, false, chat.state());
+    chat = new NotificationScheduler(false, REMIND_MILLIS, false, chat.state());
     isAway = false;
     pass(1_000);
     assertThat(heard())
         .filteredOn(line -> line.contains("shop/"))
         .containsExactly(
             "OPENED shop/told", "OPENED shop/stays", "MISSED shop/back", "CLOSED shop/told");
-    assertThat(messages.get(1)).extracting(Notice::news).contains(News.MISSED);
+    assertThat(messages.get(1)).extracting(Notification::news).contains(Update.MISSED);
     assertThat(table.alerts()).extracting(Alert::subject).containsExactly("shop/stays");
   }
 
   @Test
   void shouldNotDelayADeathForAnotherTenantThatNamesItsMachineUnderAccessControl() {
-    chat = new Notifier(false, REMIND_MILLIS, true, Notifier.State.EMPTY);
+    chat = new NotificationScheduler(false, REMIND_MILLIS, true, NotificationScheduler.State.EMPTY);
     shouldNotDelayADeathForTheMassFailureOfOthers("greedy", 1, "good/db");
   }
 }

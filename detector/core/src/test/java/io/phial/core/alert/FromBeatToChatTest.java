@@ -9,13 +9,13 @@ import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.core.alert.Alert.Ending;
 import io.phial.core.alert.Alert.Kind;
-import io.phial.core.alert.Notifier.News;
-import io.phial.core.alert.Notifier.Notice;
-import io.phial.core.alert.Survey.Coverage;
-import io.phial.core.health.ClientHealth;
-import io.phial.core.health.Expected;
+import io.phial.core.alert.HealthSurvey.Coverage;
+import io.phial.core.alert.NotificationScheduler.Notification;
+import io.phial.core.alert.NotificationScheduler.Update;
+import io.phial.core.health.ExpectedSet;
 import io.phial.core.health.Health;
-import io.phial.core.saved.PastVerdict;
+import io.phial.core.health.HealthEvaluator;
+import io.phial.core.record.LastVerdict;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
 import io.phial.core.shard.VerdictChange;
@@ -46,21 +46,22 @@ class FromBeatToChatTest {
   private static final int WITHIN_SECONDS = 20;
   private static final long EPOCH_MILLIS = 1_000_000_000_000L;
 
-  private final Map<String, PastVerdict> lastVerdicts = new HashMap<>();
+  private final Map<String, LastVerdict> lastVerdicts = new HashMap<>();
   private final Set<String> beating = new LinkedHashSet<>();
   private final Set<String> hanging = new HashSet<>();
   private final Map<String, Integer> minimums = new HashMap<>();
   private final Set<String> expectedClients = new HashSet<>();
   private final Set<String> wereMet = new HashSet<>();
-  private final List<Notice> heard = new ArrayList<>();
+  private final List<Notification> heard = new ArrayList<>();
   private final Shard shard = new Shard(ShardOptions.defaults(), (row, to) -> onVerdict(to), 0);
-  private final ClientHealth health =
-      new ClientHealth(shard, lastVerdicts::get, id -> new byte[0], dropped -> {});
+  private final HealthEvaluator health =
+      new HealthEvaluator(shard, lastVerdicts::get, id -> new byte[0], dropped -> {});
   private final FailureScan scan = new FailureScan(shard, health, 1);
   private final AlertTable table = new AlertTable(STEADY_SECONDS * 1_000L, false, List.of());
-  private final Notifier chat = new Notifier(false, 0, false, Notifier.State.EMPTY);
+  private final NotificationScheduler chat =
+      new NotificationScheduler(false, 0, false, NotificationScheduler.State.EMPTY);
   private Coverage coverage = Coverage.WHOLE;
-  private final Map<String, Survey.Managed> managed = new HashMap<>();
+  private final Map<String, HealthSurvey.Managed> managed = new HashMap<>();
   private List<AlertTable.Condition> machines = List.of();
   private List<PeerStatus> nodes = List.of();
   private boolean isChatAway;
@@ -76,7 +77,7 @@ class FromBeatToChatTest {
   }
 
   private void onVerdict(VerdictChange change) {
-    var past = new PastVerdict(nowMillis(), change.to(), change.evidence(), change.reason());
+    var past = new LastVerdict(nowMillis(), change.to(), change.evidence(), change.reason());
     lastVerdicts.put(change.id(), past.after(lastVerdicts.get(change.id())));
     health.onVerdict(change, 1, nowNanos);
   }
@@ -121,22 +122,22 @@ class FromBeatToChatTest {
         health.onFailedCheck(id, nowNanos);
       }
       health.expect(
-          new Expected(
+          new ExpectedSet(
               expectedClients, minimums.keySet(), managed.keySet(), WITHIN_SECONDS * SECOND));
       health.sweep(nowNanos);
-      Survey survey = survey();
+      HealthSurvey survey = survey();
       canTell = survey.canTell();
       table.step(survey.present(List.of()), nowMillis());
       tellChat();
     }
   }
 
-  private Survey survey() {
-    Findings found = scan.find(table.interest(), nowNanos);
+  private HealthSurvey survey() {
+    ScanResult found = scan.find(table.interest(), nowNanos);
     while (scan.isScanning()) {
       scan.scanMore(nowNanos);
     }
-    List<Survey.Group> groups = new ArrayList<>();
+    List<HealthSurvey.Group> groups = new ArrayList<>();
     minimums.forEach(
         (id, min) -> {
           int live = liveMembers(id);
@@ -144,11 +145,11 @@ class FromBeatToChatTest {
             wereMet.add(id);
           }
           groups.add(
-              new Survey.Group(
+              new HealthSurvey.Group(
                   id, id + "/", min, live, wereMet.contains(id), false, managed.get(id)));
         });
-    var answer = new Survey.Answer("n1", 0, nowMillis(), found, List.of(), machines);
-    return new Survey(
+    var answer = new HealthSurvey.Answer("n1", 0, nowMillis(), found, List.of(), machines);
+    return new HealthSurvey(
         "n1",
         List.of(answer),
         List.of(),
@@ -157,7 +158,7 @@ class FromBeatToChatTest {
         health.expected(),
         id -> false,
         coverage,
-        Survey.MachineWatch.CONTROLLER);
+        HealthSurvey.MachineWatch.CONTROLLER);
   }
 
   private int liveMembers(String group) {
@@ -173,7 +174,7 @@ class FromBeatToChatTest {
 
   private void tellChat() {
     chat.cutOff(coverage == Coverage.MINORITY);
-    List<Notice> notices = chat.poll(table.alerts(), any -> false, nowMillis());
+    List<Notification> notices = chat.poll(table.alerts(), any -> false, nowMillis());
     if (!notices.isEmpty() && isChatAway) {
       chat.onFailed(0, nowMillis());
     } else if (!notices.isEmpty()) {
@@ -199,7 +200,8 @@ class FromBeatToChatTest {
   private void manage(String fault, String... members) {
     start(members);
     minimums.put("shop/web", 1);
-    managed.put("shop/web", new Survey.Managed("controller", fault, 1, false, "", -1, 120_000));
+    managed.put(
+        "shop/web", new HealthSurvey.Managed("controller", fault, 1, false, "", -1, 120_000));
   }
 
   @Test
@@ -261,7 +263,7 @@ class FromBeatToChatTest {
         new AlertTable.Condition("dark", Alert.Kind.MACHINE, "_machines/m", 1, "is dark", hit, 0);
     machines = List.of(dark.with(AlertTable.Impact.WARNING));
     pass(60);
-    managed.put("shop/web", new Survey.Managed("controller", "", 0, false, "m", -1, 120_000));
+    managed.put("shop/web", new HealthSurvey.Managed("controller", "", 0, false, "m", -1, 120_000));
     pass(600);
     assertThat(news()).containsExactly("OPENED dark");
     assertThat(last().isWarning()).isTrue();
@@ -284,7 +286,7 @@ class FromBeatToChatTest {
     pass(30);
     beating.retainAll(Set.of("shop/web/b"));
     pass(100);
-    managed.put("shop/web", new Survey.Managed("controller", "", 0, false, "m", -1, 120_000));
+    managed.put("shop/web", new HealthSurvey.Managed("controller", "", 0, false, "m", -1, 120_000));
     pass(100);
     assertThat(news()).containsExactly("OPENED lost:m");
   }
@@ -292,11 +294,11 @@ class FromBeatToChatTest {
   @Test
   void shouldOnlyWarnOfReadyPodsWhoseSidecarsDoNotReport() {
     minimums.put("shop/web", 1);
-    managed.put("shop/web", new Survey.Managed("c", "", 0, false, "", 1, 120_000));
+    managed.put("shop/web", new HealthSurvey.Managed("c", "", 0, false, "", 1, 120_000));
     pass(300);
     assertThat(news()).containsExactly("OPENED group:shop/web");
     assertThat(last()).matches(Alert::isWarning).matches(it -> it.reason().contains("sidecars"));
-    managed.put("shop/web", new Survey.Managed("c", "", 0, false, "", 0, 120_000));
+    managed.put("shop/web", new HealthSurvey.Managed("c", "", 0, false, "", 0, 120_000));
     pass(180);
     assertThat(last().isWarning()).isFalse();
   }
@@ -306,7 +308,8 @@ class FromBeatToChatTest {
     nodes = List.of(deadNode("evidence: silence"));
     pass(60);
     minimums.put(PodIds.LOST_NODES + "n2", 1);
-    managed.put(PodIds.LOST_NODES + "n2", new Survey.Managed("c", "", 0, false, "m", -1, 120_000));
+    managed.put(
+        PodIds.LOST_NODES + "n2", new HealthSurvey.Managed("c", "", 0, false, "m", -1, 120_000));
     pass(600);
     assertThat(news()).containsExactly("OPENED lost:m");
     assertThat(last().members()).map(Alert.Member::id).containsExactly("n2");
@@ -341,7 +344,7 @@ class FromBeatToChatTest {
   @Test
   void shouldLetNoGroupHideTheClientsOfOthersBehindAMachine() {
     manage("", "shop/web/a", "bank/db@m");
-    managed.put("shop/web", new Survey.Managed("controller", "", 0, false, "m", -1, 120_000));
+    managed.put("shop/web", new HealthSurvey.Managed("controller", "", 0, false, "m", -1, 120_000));
     pass(60);
     fail("bank/db@m", "crashed");
     pass(40);
@@ -540,7 +543,7 @@ class FromBeatToChatTest {
     pass(STEADY_SECONDS + 40);
 
     assertThat(heard)
-        .filteredOn(notice -> notice.news() == News.CLOSED)
+        .filteredOn(notice -> notice.news() == Update.CLOSED)
         .map(notice -> notice.alert().ending())
         .containsExactly(Ending.FORGOTTEN, Ending.FORGOTTEN);
   }
@@ -571,7 +574,7 @@ class FromBeatToChatTest {
     }
 
     assertThat(heard)
-        .map(Notice::alert)
+        .map(Notification::alert)
         .filteredOn(alert -> alert.kind() == Kind.BLIND)
         .singleElement()
         .matches(alert -> alert.key().equals("blind:BROKER_AWAY"))
@@ -582,7 +585,7 @@ class FromBeatToChatTest {
   /** Returns the names in the chat's last message about blind time. */
   private List<String> namedOverdue() {
     return heard.stream()
-        .map(Notice::alert)
+        .map(Notification::alert)
         .filter(alert -> alert.kind() == Kind.BLIND)
         .reduce((first, second) -> second)
         .orElseThrow()
@@ -648,7 +651,7 @@ class FromBeatToChatTest {
     shard.blind().brokerAway(false, nowNanos);
     pass(25);
 
-    AlertTable.Row row = table.rows().get(0);
+    AlertTable.SavedAlert row = table.rows().get(0);
     assertThat(row.beganAtMillis()).isEqualTo(fromMillis);
     assertThat(row.steadyAtMillis()).isEqualTo(fromMillis + 80_000);
   }
@@ -660,7 +663,7 @@ class FromBeatToChatTest {
     pass(50);
 
     assertThat(heard)
-        .map(Notice::alert)
+        .map(Notification::alert)
         .anyMatch(alert -> alert.reason().endsWith("out of reach may have that run"));
   }
 

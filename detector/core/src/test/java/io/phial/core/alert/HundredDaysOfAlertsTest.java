@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Transport;
 import io.phial.Verdict;
-import io.phial.core.alert.Notifier.News;
-import io.phial.core.alert.Notifier.Notice;
-import io.phial.core.alert.Survey.Coverage;
-import io.phial.core.health.ClientHealth;
-import io.phial.core.saved.PastVerdict;
+import io.phial.core.alert.HealthSurvey.Coverage;
+import io.phial.core.alert.NotificationScheduler.Notification;
+import io.phial.core.alert.NotificationScheduler.Update;
+import io.phial.core.health.HealthEvaluator;
+import io.phial.core.record.LastVerdict;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
 import io.phial.core.shard.VerdictChange;
@@ -56,15 +56,16 @@ class HundredDaysOfAlertsTest {
   private final List<Event> opened = new ArrayList<>();
   private final List<Event> missedRuns = new ArrayList<>();
   private final Map<Integer, Map<String, Long>> sizesByDay = new HashMap<>();
-  private final Map<String, PastVerdict> lastVerdicts = new HashMap<>();
+  private final Map<String, LastVerdict> lastVerdicts = new HashMap<>();
 
   private final Shard shard = new Shard(options(), (row, to) -> onVerdict(to), START_NANOS);
-  private final ClientHealth health =
-      new ClientHealth(shard, lastVerdicts::get, id -> new byte[0], dropped -> {});
+  private final HealthEvaluator health =
+      new HealthEvaluator(shard, lastVerdicts::get, id -> new byte[0], dropped -> {});
   private final FailureScan scan = new FailureScan(shard, health, 1);
   private final AlertClock alertClock = new AlertClock(START_NANOS, START_MILLIS);
   private final AlertTable table = new AlertTable(60_000, false, List.of());
-  private final Notifier chat = new Notifier(false, 0, false, Notifier.State.EMPTY);
+  private final NotificationScheduler chat =
+      new NotificationScheduler(false, 0, false, NotificationScheduler.State.EMPTY);
 
   private final List<Service> crashing =
       List.of(new Service("20s", 20, 0), new Service("1m", 60, 0));
@@ -192,7 +193,7 @@ class HundredDaysOfAlertsTest {
 
   private void onVerdict(VerdictChange change) {
     var past =
-        new PastVerdict(epochMillis(nowNanos()), change.to(), change.evidence(), change.reason());
+        new LastVerdict(epochMillis(nowNanos()), change.to(), change.evidence(), change.reason());
     lastVerdicts.put(change.id(), past.after(lastVerdicts.get(change.id())));
     health.onVerdict(change, 1, nowNanos());
     busyUntilSecond = change.isRoutine() ? busyUntilSecond : second + 120;
@@ -266,13 +267,14 @@ class HundredDaysOfAlertsTest {
     long nowNanos = nowNanos();
     long nowMillis = alertClock.millis(nowNanos);
     health.sweep(nowNanos);
-    Findings found = scan.find(table.interest(), nowNanos);
+    ScanResult found = scan.find(table.interest(), nowNanos);
     while (scan.isScanning()) {
       scan.scanMore(nowNanos);
     }
-    var answer = new Survey.Answer("n1", 0, epochMillis(nowNanos), found, List.of(), List.of());
+    var answer =
+        new HealthSurvey.Answer("n1", 0, epochMillis(nowNanos), found, List.of(), List.of());
     var survey =
-        new Survey(
+        new HealthSurvey(
             "n1",
             List.of(answer),
             List.of(),
@@ -281,15 +283,15 @@ class HundredDaysOfAlertsTest {
             health.expected(),
             id -> false,
             isCutOff ? Coverage.MINORITY : Coverage.WHOLE,
-            Survey.MachineWatch.NONE);
+            HealthSurvey.MachineWatch.NONE);
     table.step(survey.present(List.of()), nowMillis);
     chat.cutOff(isCutOff);
-    List<Notice> notices = chat.poll(table.alerts(), any -> false, nowMillis);
+    List<Notification> notices = chat.poll(table.alerts(), any -> false, nowMillis);
     if (!notices.isEmpty()) {
       chat.onAccepted(nowMillis);
     }
-    for (Notice notice : notices) {
-      if (notice.news() == News.OPENED) {
+    for (Notification notice : notices) {
+      if (notice.news() == Update.OPENED) {
         opened.add(new Event(notice.alert().key(), second));
       }
     }

@@ -12,9 +12,9 @@ class CrashLoopsBoundsTest {
 
   @Test
   void shouldKeepALoopWhileMoreClientsCrashThanFit() {
-    CrashLoops loops = new CrashLoops(dropped::addAndGet);
+    CrashLoopDetector loops = new CrashLoopDetector(dropped::addAndGet);
     for (int round = 0; round < 3; round++) {
-      for (int i = 0; i < CrashLoops.ENTRIES_MAX / 2; i++) {
+      for (int i = 0; i < CrashLoopDetector.ENTRIES_MAX / 2; i++) {
         loops.onCrash(round + "-" + i, 1, 0);
       }
       loops.onCrash(ID, round, 0);
@@ -22,19 +22,19 @@ class CrashLoopsBoundsTest {
     loops.sweep(id -> true, 0);
 
     assertThat(loops.ids()).containsExactly(ID);
-    assertThat(dropped.get()).isGreaterThan(CrashLoops.ENTRIES_MAX / 2);
+    assertThat(dropped.get()).isGreaterThan(CrashLoopDetector.ENTRIES_MAX / 2);
   }
 
   @Test
   void shouldKeepALoopWhileAnotherTenantFloods() {
-    CrashLoops loops = new CrashLoops(dropped::addAndGet);
+    CrashLoopDetector loops = new CrashLoopDetector(dropped::addAndGet);
     for (int round = 0; round < 3; round++) {
       loops.onCrash("quiet/a", round, 0);
-      for (int i = 0; i < 6 * CrashLoops.ENTRIES_MAX; i++) {
+      for (int i = 0; i < 6 * CrashLoopDetector.ENTRIES_MAX; i++) {
         loops.onCrash("loud/" + i / 3, i, 0);
       }
     }
     loops.sweep(id -> true, 0);
-    assertThat(loops.ids()).contains("quiet/a").hasSize(ClientHealth.RESTARTING_MAX);
+    assertThat(loops.ids()).contains("quiet/a").hasSize(HealthEvaluator.RESTARTING_MAX);
   }
 }

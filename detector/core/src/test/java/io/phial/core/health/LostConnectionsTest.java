@@ -16,8 +16,8 @@ class LostConnectionsTest {
   private static final ClientSpec SPEC = new ClientSpec("c", 0, 0, Transport.TCP, SECOND, false);
 
   private final Shard shard = new Shard(ShardOptions.defaults(), (row, to) -> onVerdict(to), 0);
-  private final ClientHealth health =
-      new ClientHealth(shard, id -> null, id -> new byte[0], dropped -> {});
+  private final HealthEvaluator health =
+      new HealthEvaluator(shard, id -> null, id -> new byte[0], dropped -> {});
   private long nowNanos;
 
   @Test

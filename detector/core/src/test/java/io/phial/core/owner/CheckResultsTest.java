@@ -14,21 +14,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Transport;
 import io.phial.core.blind.BlindCause;
-import io.phial.core.blind.Blindness;
-import io.phial.core.health.ClientHealth;
+import io.phial.core.blind.ProlongedBlindness;
 import io.phial.core.health.Health;
+import io.phial.core.health.HealthEvaluator;
+import io.phial.core.record.ClientRecord;
+import io.phial.core.record.ClientRecordCodec;
+import io.phial.core.record.SavedChecks;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
-import io.phial.core.saved.ClientRecord;
-import io.phial.core.saved.ClientRecordCodec;
-import io.phial.core.saved.SavedChecks;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.VerdictChange;
 import io.phial.core.spec.ClientSpec;
-import io.phial.protocol.CallResult;
 import io.phial.protocol.CheckResults;
+import io.phial.protocol.ProbeResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** In the patterns, each character is one second: x for a failed check, and a dot for a pass. */
 class CheckResultsTest {
   private static final Report NOT_MADE =
-      new Report.Probed(udp(0), new CallResult(CallResult.Outcome.NOT_MADE, "no route"), 4, 0);
+      new Report.Probed(udp(0), new ProbeResult(ProbeResult.Outcome.NOT_MADE, "no route"), 4, 0);
 
   private final ClusterFixture f = new ClusterFixture();
   private CheckResults own = CheckResults.none(1_000);
@@ -68,7 +68,7 @@ class CheckResultsTest {
 
   private Health health() {
     Shard shard = f.owner().owner.shard();
-    return new ClientHealth(shard, id -> null, id -> new byte[0], dropped -> {})
+    return new HealthEvaluator(shard, id -> null, id -> new byte[0], dropped -> {})
         .of(shard.rowOf(ID), ID, f.now);
   }
 
@@ -79,9 +79,9 @@ class CheckResultsTest {
   private List<Long> failedChecks() {
     f.pass(600);
     List<Long> all = new ArrayList<>();
-    f.listedChecks.forEach(checks -> all.addAll(checks.unlistedMillis()));
+    f.listedChecks.forEach(checks -> all.addAll(checks.unflushedMillis()));
     SavedChecks rest = f.records.get(ID).checks();
-    all.addAll(rest == null ? List.of() : rest.unlistedMillis());
+    all.addAll(rest == null ? List.of() : rest.unflushedMillis());
     return all;
   }
 
@@ -168,7 +168,7 @@ class CheckResultsTest {
     assertThat(last().reason()).startsWith("Phial cannot call it: ");
     assertThat((last().onset().knownUntilNanos() - missedNanos) / MILLI).isBetween(-20L, 20L);
     assertThat(f.n1.owner.shard().blindness(f.now))
-        .map(Blindness::cause)
+        .map(ProlongedBlindness::cause)
         .containsExactly(BlindCause.NOT_PROBED);
 
     probe(".");

@@ -7,10 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.Verdict;
-import io.phial.core.limits.SharedCapacity;
+import io.phial.core.overload.SharedCapacity;
 import io.phial.core.placement.Placement;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
+import io.phial.core.record.ClientRecord;
+import io.phial.core.record.LastVerdict;
+import io.phial.core.record.SavedChecks;
+import io.phial.core.record.ServiceState;
+import io.phial.core.record.ServiceTiming;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Message;
 import io.phial.core.report.Message.Delivery;
@@ -20,11 +25,6 @@ import io.phial.core.report.Sender;
 import io.phial.core.routing.ConnectionListener;
 import io.phial.core.routing.RoutedConnection;
 import io.phial.core.routing.Router;
-import io.phial.core.saved.ClientRecord;
-import io.phial.core.saved.PastVerdict;
-import io.phial.core.saved.SavedChecks;
-import io.phial.core.saved.ServiceState;
-import io.phial.core.saved.Timing;
 import io.phial.core.shard.ClientSnapshot;
 import io.phial.core.shard.ProfiledOptions;
 import io.phial.core.shard.Shard;
@@ -37,8 +37,8 @@ import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.StreamPacket;
-import io.phial.protocol.CallResult;
 import io.phial.protocol.CheckResults;
+import io.phial.protocol.ProbeResult;
 import io.phial.protocol.SessionMasterSecret;
 import io.phial.protocol.Tickets;
 import java.nio.charset.StandardCharsets;
@@ -206,8 +206,8 @@ final class ClusterFixture {
 
   /** Returns the result of a probe, which has passed if the problem is empty. */
   static Report probed(String problem) {
-    var outcome = problem.isEmpty() ? CallResult.Outcome.PASSED : CallResult.Outcome.BAD_ANSWER;
-    return new Report.Probed(udp(0), new CallResult(outcome, problem), CheckResults.FAILURES, 0);
+    var outcome = problem.isEmpty() ? ProbeResult.Outcome.PASSED : ProbeResult.Outcome.BAD_ANSWER;
+    return new Report.Probed(udp(0), new ProbeResult(outcome, problem), CheckResults.FAILURES, 0);
   }
 
   static Report goodbye() {
@@ -371,10 +371,11 @@ final class ClusterFixture {
   }
 
   private Takeover.Page page(BitSet slots) {
-    Map<Long, Timing> byId = new HashMap<>();
+    Map<Long, ServiceTiming> byId = new HashMap<>();
     timings
         .values()
-        .forEach(bytes -> Timing.decode(bytes, null).forEach(it -> byId.put(it.idHash(), it)));
+        .forEach(
+            bytes -> ServiceTiming.decode(bytes, null).forEach(it -> byId.put(it.idHash(), it)));
     return new Takeover.Page(
         slots, records.keySet().stream().map(states::get).toList(), byId, doAllAnswer);
   }
@@ -410,10 +411,10 @@ final class ClusterFixture {
 
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final ArrayDeque<Runnable> storeCalls = new ArrayDeque<>();
-    private final ArrayDeque<Long> jobStatements = new ArrayDeque<>();
-    private final Map<String, PastVerdict> lastVerdicts = new HashMap<>();
+    private final ArrayDeque<Long> jobDurableReports = new ArrayDeque<>();
+    private final Map<String, LastVerdict> lastVerdicts = new HashMap<>();
 
-    private long horizonNanos = now;
+    private long watermarkNanos = now;
 
     private Node(String id) {
       this.id = id;
@@ -424,8 +425,8 @@ final class ClusterFixture {
     }
 
     private void tick() {
-      owner.onTick(now - horizonNanos, now, () -> true);
-      horizonNanos = now - router.lagNanos(now);
+      owner.onTick(now - watermarkNanos, now, () -> true);
+      watermarkNanos = now - router.lagNanos(now);
     }
 
     private void turn() {
@@ -440,8 +441,8 @@ final class ClusterFixture {
           storeCalls.remove().run();
         }
       }
-      while (disks != Store.SLOW && !jobStatements.isEmpty()) {
-        owner.onSaved(jobStatements.remove(), disks == Store.UP);
+      while (disks != Store.SLOW && !jobDurableReports.isEmpty()) {
+        owner.onSaved(jobDurableReports.remove(), disks == Store.UP);
       }
       router.flush(0, now);
       takeover.onTick(now);
@@ -589,7 +590,7 @@ final class ClusterFixture {
       VerdictChange change = event.change();
       if (!change.isHandover()) {
         var past =
-            new PastVerdict(
+            new LastVerdict(
                 epochMillisAt(nowNanos), change.to(), change.evidence(), change.reason());
         events.add(new Event(id, change, event.isPartial()));
         lastVerdicts.put(change.id(), past);
@@ -598,15 +599,15 @@ final class ClusterFixture {
 
     @Override
     public void save(
-        ServiceState state, Owner.@Nullable Event event, long statement, long nowNanos) {
+        ServiceState state, Owner.@Nullable Event event, long durableReport, long nowNanos) {
       saves++;
       if (event != null) {
         publish(event, nowNanos);
         unwrittenEvents.add(lastEvent());
       }
       unwritten.add(state.withLast(lastVerdicts.get(state.id())));
-      if (statement != 0) {
-        storeCalls.add(() -> owner.onSaved(statement, true));
+      if (durableReport != 0) {
+        storeCalls.add(() -> owner.onSaved(durableReport, true));
       }
     }
 
@@ -641,7 +642,7 @@ final class ClusterFixture {
     }
 
     @Override
-    public void saveJob(ClientRecord record, List<JobReport> reports, long statement) {
+    public void saveJob(ClientRecord record, List<JobReport> reports, long durableReport) {
       saves++;
       String client = record.spec().id();
       reports.stream().filter(JobReport::isEnd).forEach(runs::add);
@@ -649,8 +650,8 @@ final class ClusterFixture {
       nodes.values().stream()
           .filter(other -> other != this)
           .forEach(other -> other.tasks.add(() -> other.takeover.onJobsChanged(List.of(client))));
-      if (statement != 0) {
-        jobStatements.add(statement);
+      if (durableReport != 0) {
+        jobDurableReports.add(durableReport);
       }
     }
 

@@ -7,9 +7,9 @@ import static io.phial.common.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.core.record.ClientRecord;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Report;
-import io.phial.core.saved.ClientRecord;
 import io.phial.protocol.FailedCheck;
 import java.util.Map;
 import java.util.Set;

@@ -9,11 +9,11 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.phial.Verdict;
 import io.phial.core.blind.BlindCause;
-import io.phial.core.blind.Blindness;
+import io.phial.core.blind.ProlongedBlindness;
+import io.phial.core.record.ClientRecord;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
-import io.phial.core.saved.ClientRecord;
 import io.phial.core.shard.Shard;
 import java.util.List;
 import java.util.Map;
@@ -53,11 +53,12 @@ class ExpectedClientsTest {
     }
     assertThat(f.verdicts()).isEmpty();
     assertThat(shard.blindness(f.now))
-        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .extracting(
+            ProlongedBlindness::cause, ProlongedBlindness::postponed, ProlongedBlindness::isOngoing)
         .contains(tuple(BlindCause.BROKER_AWAY, 1, false));
     assertThat(shard.blindness(f.now))
-        .flatMap(Blindness::overdue)
-        .map(Blindness.Overdue::id)
+        .flatMap(ProlongedBlindness::overdue)
+        .map(ProlongedBlindness.Overdue::id)
         .containsExactly(ID);
   }
 

@@ -13,8 +13,8 @@ import static io.phial.protocol.FailedCheck.State.SILENT;
 import static io.phial.protocol.FailedCheck.State.STARTING;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.health.ClientHealth;
 import io.phial.core.health.Health;
+import io.phial.core.health.HealthEvaluator;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
@@ -35,7 +35,7 @@ class FailedChecksTest {
   }
 
   private static Health healthIn(Shard shard) {
-    var health = new ClientHealth(shard, id -> null, id -> new byte[0], dropped -> {});
+    var health = new HealthEvaluator(shard, id -> null, id -> new byte[0], dropped -> {});
     return health.of(shard.rowOf(ClusterFixture.ID), ClusterFixture.ID, 0);
   }
 

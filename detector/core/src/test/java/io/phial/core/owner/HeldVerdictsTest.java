@@ -17,7 +17,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import com.sun.management.ThreadMXBean;
 import io.phial.Transport;
 import io.phial.core.blind.BlindCause;
-import io.phial.core.blind.Blindness;
+import io.phial.core.blind.ProlongedBlindness;
 import io.phial.core.owner.ClusterFixture.Connection;
 import io.phial.core.report.Reply;
 import io.phial.core.routing.RoutedConnection;
@@ -59,7 +59,8 @@ class HeldVerdictsTest {
     assertThat(f.verdicts()).containsExactly(ALIVE);
     assertThat(f.verdicts(other)).containsExactly(ALIVE, SUSPECT, DEAD);
     assertThat(f.n1.owner.shard().blindness(f.now))
-        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .extracting(
+            ProlongedBlindness::cause, ProlongedBlindness::postponed, ProlongedBlindness::isOngoing)
         .containsExactly(tuple(BlindCause.LATE_REPORTS, 1, true));
 
     f.kill(f.n3);

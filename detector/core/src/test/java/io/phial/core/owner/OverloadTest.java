@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
 import io.phial.core.blind.BlindCause;
-import io.phial.core.blind.Blindness;
+import io.phial.core.blind.ProlongedBlindness;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Report;
@@ -41,7 +41,7 @@ class OverloadTest {
     shed(Input.DATAGRAMS, 60);
     assertThat(f.verdicts()).doesNotContain(DEAD);
     assertThat(f.n1.owner.shard().blindness(f.now))
-        .extracting(Blindness::cause)
+        .extracting(ProlongedBlindness::cause)
         .containsExactly(BlindCause.DROPPED);
     f.pass(11_000);
     assertThat(f.verdict()).isEqualTo(DEAD);

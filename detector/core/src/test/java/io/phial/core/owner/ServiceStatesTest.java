@@ -16,19 +16,19 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.phial.Verdict;
 import io.phial.core.blind.BlindCause;
-import io.phial.core.blind.Blindness;
-import io.phial.core.health.ClientHealth;
-import io.phial.core.health.Expected;
+import io.phial.core.blind.ProlongedBlindness;
+import io.phial.core.health.ExpectedSet;
 import io.phial.core.health.Health;
+import io.phial.core.health.HealthEvaluator;
 import io.phial.core.placement.Slots;
+import io.phial.core.record.ClientRecord;
+import io.phial.core.record.Evidence;
+import io.phial.core.record.LastVerdict;
+import io.phial.core.record.ServiceState;
+import io.phial.core.record.ServiceTiming;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
-import io.phial.core.saved.ClientRecord;
-import io.phial.core.saved.Evidence;
-import io.phial.core.saved.PastVerdict;
-import io.phial.core.saved.ServiceState;
-import io.phial.core.saved.Timing;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
 import java.util.Map;
@@ -189,7 +189,7 @@ class ServiceStatesTest {
     f.pass(50_000);
     assertThat(f.verdict()).isEqualTo(UNKNOWN);
     assertThat(f.n2.owner.shard().blindness(f.now))
-        .extracting(Blindness::cause)
+        .extracting(ProlongedBlindness::cause)
         .contains(BlindCause.TAKEOVER);
     f.doAllAnswer = true;
     f.pass(15_000);
@@ -211,7 +211,7 @@ class ServiceStatesTest {
   void shouldSaveOnlyTheTimingOfPlainBeats() {
     f.everySecond(30, () -> f.n3.request(http(udp(0))));
     assertThat(f.n1.saves).isOne();
-    assertThat(Timing.decode(f.timings.get(Slots.slotOf(ID)), null))
+    assertThat(ServiceTiming.decode(f.timings.get(Slots.slotOf(ID)), null))
         .singleElement()
         .matches(it -> f.n1.epochMillisAt(f.now) - it.lastSeenEpochMillis() < 12_000);
   }
@@ -244,7 +244,7 @@ class ServiceStatesTest {
     f.n2.takeover.onClusterRestart(0);
     f.kill(f.n1);
     assertThat(f.n2.owner.shard().blindness(f.now))
-        .extracting(Blindness::postponed)
+        .extracting(ProlongedBlindness::postponed)
         .containsExactly(1);
   }
 
@@ -262,7 +262,8 @@ class ServiceStatesTest {
     f.pass(2_000);
     f.kill(f.n1);
     assertThat(f.n2.owner.shard().blindness(f.now))
-        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .extracting(
+            ProlongedBlindness::cause, ProlongedBlindness::postponed, ProlongedBlindness::isOngoing)
         .containsExactly(tuple(BlindCause.CLOCK_JUMP, 1, false));
     f.n3.request(run);
     assertThat(f.n2.owner.shard().blindness(f.now)).isEmpty();
@@ -270,9 +271,9 @@ class ServiceStatesTest {
 
   @Test
   void shouldGiveAnExpectedServiceTimeToComeBackAfterALongOutage() {
-    var health = new ClientHealth(f.n1.owner.shard(), id -> null, id -> new byte[0], id -> {});
-    health.expect(new Expected(Set.of(ID), Set.of(), Set.of(), 20 * SECOND));
-    var longAgo = new PastVerdict(1, LEFT, Evidence.GOODBYE, "");
+    var health = new HealthEvaluator(f.n1.owner.shard(), id -> null, id -> new byte[0], id -> {});
+    health.expect(new ExpectedSet(Set.of(ID), Set.of(), Set.of(), 20 * SECOND));
+    var longAgo = new LastVerdict(1, LEFT, Evidence.GOODBYE, "");
     f.receive(record(1, LEFT), 0);
     f.n1.owner.shard().blind().onClusterRestart(0, f.now);
     health.onRestored(record(1, LEFT).withLast(longAgo), 3_600_000, f.now);

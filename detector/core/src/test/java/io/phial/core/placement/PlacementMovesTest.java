@@ -125,7 +125,7 @@ final class PlacementMovesTest {
   }
 
   @Test
-  void shouldRefuseAGiverOutsideTheViewAndNoHeirs() {
+  void shouldRefuseAGiverOutsideTheViewAndNoSuccessors() {
     View view = Placement.compute(Nodes.alike(2), null);
     assertThatThrownBy(() -> Placement.giveUp(view, "n7", 0, Set.of("n1")))
         .hasMessage("node must be in the view and keep must be 0 to 4096, was n7 0");

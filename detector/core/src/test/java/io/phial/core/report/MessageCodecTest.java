@@ -10,9 +10,9 @@ import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
-import io.phial.protocol.CallResult;
 import io.phial.protocol.CheckResults;
 import io.phial.protocol.FailedCheck;
+import io.phial.protocol.ProbeResult;
 import io.phial.testkit.Fuzz;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -49,7 +49,7 @@ class MessageCodecTest {
           new Report.Goodbye(NAMED, "bye"),
           new Report.Failure(NAMED, "oom"),
           new Report.ProbeFailed(SPEC, CALLER, new FailedCheck(FailedCheck.State.SILENT, 0, "503")),
-          new Report.Probed(SPEC, new CallResult(CallResult.Outcome.BAD_ANSWER, "503"), 4, 20),
+          new Report.Probed(SPEC, new ProbeResult(ProbeResult.Outcome.BAD_ANSWER, "503"), 4, 20),
           new Report.Checks(new Sender.Named("a"), new CheckResults(70, -3, 1_000, "503")),
           new Report.BrokerMessage(SPEC, true),
           new Report.Will(NAMED, true),

@@ -9,7 +9,7 @@ import static io.phial.core.shard.ShardFixture.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.phial.core.saved.ClientRecord;
+import io.phial.core.record.ClientRecord;
 import io.phial.phi.model.PhiModel;
 import org.junit.jupiter.api.Test;
 

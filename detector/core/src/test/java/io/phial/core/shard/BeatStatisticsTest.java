@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import io.phial.Verdict;
-import io.phial.core.saved.ClientRecord;
+import io.phial.core.record.ClientRecord;
 import org.junit.jupiter.api.Test;
 
 class BeatStatisticsTest {

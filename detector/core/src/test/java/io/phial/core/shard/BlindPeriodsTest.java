@@ -11,9 +11,9 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.assertj.core.api.Assertions.within;
 
 import io.phial.core.blind.BlindCause;
-import io.phial.core.blind.Blindness;
+import io.phial.core.blind.ProlongedBlindness;
 import io.phial.core.blind.ServiceCounts;
-import io.phial.core.saved.ClientRecord;
+import io.phial.core.record.ClientRecord;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
 import java.util.function.IntPredicate;
@@ -86,8 +86,8 @@ class BlindPeriodsTest {
     f.shard.onMissing("early", f.now);
     f.shard.blind().nodesAway(1);
     f.shard.onMissing("late", f.now);
-    assertThat(f.shard.isOutOfSight(f.shard.rowOf("early"))).isFalse();
-    assertThat(f.shard.isOutOfSight(f.shard.rowOf("late"))).isTrue();
+    assertThat(f.shard.mayBePartitioned(f.shard.rowOf("early"))).isFalse();
+    assertThat(f.shard.mayBePartitioned(f.shard.rowOf("late"))).isTrue();
   }
 
   @Test
@@ -142,7 +142,8 @@ class BlindPeriodsTest {
     assertThat(f.shard.snapshot(row, f.now).reason()).contains(BlindCause.IMPAIRED.text());
     f.pass(45 * SECOND);
     assertThat(f.shard.blindness(f.now))
-        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .extracting(
+            ProlongedBlindness::cause, ProlongedBlindness::postponed, ProlongedBlindness::isOngoing)
         .containsExactly(tuple(BlindCause.IMPAIRED, 1, false));
     assertDeadIn(row, 1_200 + 600 + 15 - 1_251);
     assertThat(f.shard.blindness(f.now)).isEmpty();
@@ -189,7 +190,8 @@ class BlindPeriodsTest {
       f.pass(15 * SECOND);
     }
     assertThat(f.shard.blindness(f.now))
-        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .extracting(
+            ProlongedBlindness::cause, ProlongedBlindness::postponed, ProlongedBlindness::isOngoing)
         .containsExactly(tuple(BlindCause.RESTART, 1, false));
     f.shard.onBeat(row, -1, f.now);
     assertThat(f.shard.blindness(f.now)).isEmpty();
@@ -212,7 +214,8 @@ class BlindPeriodsTest {
     assertThat(f.shard.blindness(f.now)).isEmpty();
     f.pass(2 * SECOND);
     assertThat(f.shard.blindness(f.now))
-        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .extracting(
+            ProlongedBlindness::cause, ProlongedBlindness::postponed, ProlongedBlindness::isOngoing)
         .containsExactly(tuple(BlindCause.RESTART, 1, false));
   }
 
@@ -231,11 +234,11 @@ class BlindPeriodsTest {
     f.pass(10 * SECOND);
     assertThat(f.shard.blindness(f.now))
         .extracting(
-            Blindness::cause,
-            Blindness::postponed,
-            Blindness::isOngoing,
-            Blindness::beganAgoMillis,
-            Blindness::endedAgoMillis)
+            ProlongedBlindness::cause,
+            ProlongedBlindness::postponed,
+            ProlongedBlindness::isOngoing,
+            ProlongedBlindness::beganAgoMillis,
+            ProlongedBlindness::endedAgoMillis)
         .containsExactly(tuple(BlindCause.IMPAIRED, 1, false, 110_000L, 10_000L));
   }
 
@@ -249,7 +252,8 @@ class BlindPeriodsTest {
     impaired(3);
     assertThat(f.shard.verdict(row)).isEqualTo(SUSPECT);
     assertThat(f.shard.blindness(f.now))
-        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .extracting(
+            ProlongedBlindness::cause, ProlongedBlindness::postponed, ProlongedBlindness::isOngoing)
         .containsExactly(tuple(BlindCause.IMPAIRED, 1, false));
   }
 
@@ -260,7 +264,8 @@ class BlindPeriodsTest {
     assertThat(f.shard.blindness(f.now)).isEmpty();
     f.pass(2 * SECOND);
     assertThat(f.shard.blindness(f.now))
-        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .extracting(
+            ProlongedBlindness::cause, ProlongedBlindness::postponed, ProlongedBlindness::isOngoing)
         .containsExactly(tuple(BlindCause.TAKEOVER, 0, true));
     f.shard.blind().loading(false, false, f.now);
     f.pass(2 * SECOND);
@@ -295,7 +300,8 @@ class BlindPeriodsTest {
     }
     assertThat(f.shard.verdict(row)).isNotEqualTo(DEAD);
     assertThat(f.shard.blindness(f.now))
-        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .extracting(
+            ProlongedBlindness::cause, ProlongedBlindness::postponed, ProlongedBlindness::isOngoing)
         .containsExactly(tuple(BlindCause.STALL, 1, false));
   }
 
@@ -311,11 +317,12 @@ class BlindPeriodsTest {
 
     assertThat(f.verdicts("c0")).containsExactly(ALIVE, UNKNOWN);
     assertThat(f.verdicts("c1")).containsExactly(ALIVE, SUSPECT, DEAD);
-    assertThat(f.shard.isOutOfSight(rows[1])).isFalse();
+    assertThat(f.shard.mayBePartitioned(rows[1])).isFalse();
     assertThat(f.shard.verdict(job)).isEqualTo(DEAD);
     assertThat(f.last().reason()).contains("out of reach may have that run");
     assertThat(f.shard.blindness(f.now))
-        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .extracting(
+            ProlongedBlindness::cause, ProlongedBlindness::postponed, ProlongedBlindness::isOngoing)
         .containsExactly(tuple(BlindCause.PARTITION, 1, true));
 
     f.shard.blind().minority(false, f.now);
@@ -332,12 +339,12 @@ class BlindPeriodsTest {
     f.shard.blind().nodesAway(1);
     f.pass(31 * SECOND);
     assertThat(f.shard.verdict(job)).isEqualTo(DEAD);
-    assertThat(f.shard.isOutOfSight(job)).isTrue();
+    assertThat(f.shard.mayBePartitioned(job)).isTrue();
 
     f.shard.runs().onSuccess(job, f.now, f.now);
     f.pass(31 * SECOND);
     assertThat(f.shard.verdict(job)).isEqualTo(DEAD);
-    assertThat(f.shard.isOutOfSight(job)).isFalse();
+    assertThat(f.shard.mayBePartitioned(job)).isFalse();
   }
 
   @Test
@@ -356,7 +363,7 @@ class BlindPeriodsTest {
     f.pass(7 * SECOND);
     f.shard.blind().onNodeLost(f.now);
     assertDeadIn(row, 3 + 3);
-    assertThat(f.shard.isOutOfSight(row)).isTrue();
+    assertThat(f.shard.mayBePartitioned(row)).isTrue();
     assertThat(f.last().reason()).contains("no beat received since");
   }
 
@@ -372,7 +379,7 @@ class BlindPeriodsTest {
     f.pass(seconds * SECOND);
     f.shard.onBeat(row, -1, f.now);
     assertDeadIn(row, 10);
-    assertThat(f.shard.isOutOfSight(row)).isEqualTo(isPartial);
+    assertThat(f.shard.mayBePartitioned(row)).isEqualTo(isPartial);
   }
 
   @Test
@@ -384,7 +391,7 @@ class BlindPeriodsTest {
     f.pass(4 * SECOND);
     f.shard.blind().loading(false, false, f.now);
     assertDeadIn(row, 26);
-    assertThat(f.shard.isOutOfSight(row)).isTrue();
+    assertThat(f.shard.mayBePartitioned(row)).isTrue();
   }
 
   @Test
@@ -395,7 +402,7 @@ class BlindPeriodsTest {
     f.pass(SECOND);
     f.shard.blind().nodesAway(2);
     f.pass(60 * SECOND);
-    assertThat(f.shard.isOutOfSight(row)).isTrue();
+    assertThat(f.shard.mayBePartitioned(row)).isTrue();
   }
 
   @Test
@@ -407,7 +414,7 @@ class BlindPeriodsTest {
     f.shard.blind().nodesAway(0);
     assertDeadIn(row, 3 + 5 - 1);
     assertThat(f.last().reason()).contains("moved by 5", BlindCause.NODE_LOST.text());
-    assertThat(f.shard.isOutOfSight(row)).isFalse();
+    assertThat(f.shard.mayBePartitioned(row)).isFalse();
   }
 
   @Test
@@ -432,7 +439,7 @@ class BlindPeriodsTest {
   }
 
   @Test
-  void shouldNotProlongTheWaitForAnExpectedClientForACrowd() {
+  void shouldNotProlongTheWaitForAnExpectedClientForAMassFailure() {
     long fromNanos = f.now;
     fleet(40);
     f.pass(10 * SECOND);
@@ -449,7 +456,7 @@ class BlindPeriodsTest {
     f.shard.onBeat(row, -1, f.now);
     assertDeadIn(row, 4);
     f.shard.blind().onNodeLost(f.now);
-    assertThat(f.shard.isOutOfSight(row)).isFalse();
+    assertThat(f.shard.mayBePartitioned(row)).isFalse();
   }
 
   @ParameterizedTest
@@ -460,7 +467,7 @@ class BlindPeriodsTest {
     "9000, 3000, 3, 9",
     "19, 19, 3, 9"
   })
-  void shouldDelayOnlyACrowdAndThenDeclareAllAtOnce(int size, int dying, int notBy, int by) {
+  void shouldDelayOnlyAMassFailureAndThenDeclareAllAtOnce(int size, int dying, int notBy, int by) {
     fleet(size);
     beat(3, n -> true);
     beat(notBy, n -> n >= dying);
@@ -470,7 +477,7 @@ class BlindPeriodsTest {
   }
 
   @Test
-  void shouldGiveACrowdTimeToConnectAgain() {
+  void shouldGiveAMassFailureTimeToConnectAgain() {
     fleet(100);
     close(60);
     assertThat(f.shard.count(SUSPECT)).isEqualTo(60);
@@ -493,7 +500,7 @@ class BlindPeriodsTest {
   }
 
   @Test
-  void shouldSuspectTheLastOfACrowdOnTime() {
+  void shouldSuspectTheLastOfAMassFailureOnTime() {
     int row = timeout(20);
     fleet(40);
     close(40);
@@ -503,7 +510,7 @@ class BlindPeriodsTest {
   }
 
   @Test
-  void shouldCountACrowdOverAllShardsOfTheNode() {
+  void shouldCountAMassFailureOverAllShardsOfTheNode() {
     ServiceCounts counts = ServiceCounts.ofOneThread();
     counts.add(100, 0);
     f.shard.blind().shareCounts(counts);
@@ -513,7 +520,7 @@ class BlindPeriodsTest {
   }
 
   @Test
-  void shouldNotWaitForTheSameCrowdAgainAtTheNextOwner() {
+  void shouldNotWaitForTheSameMassFailureAgainAtTheNextOwner() {
     int row = timeout(10);
     f.pass(8 * SECOND);
     row = restart(row, 20);
@@ -523,7 +530,7 @@ class BlindPeriodsTest {
   }
 
   @Test
-  void shouldLetACrowdThatComesAndGoesDelayADeathOnlyOnce() {
+  void shouldLetAMassFailureThatComesAndGoesDelayADeathOnlyOnce() {
     int row = timeout(100);
     fleet(40);
     long fromNanos = f.now;
@@ -535,7 +542,7 @@ class BlindPeriodsTest {
   }
 
   @Test
-  void shouldNotTakeAnonymousClientsOrJobsForACrowd() {
+  void shouldNotTakeAnonymousClientsOrJobsForAMassFailure() {
     int row = timeout(20);
     for (int n = 0; n < 50; n++) {
       f.register(ShardFixture.tcp("tcp:" + n, true, 2 * SECOND));

@@ -140,7 +140,7 @@ class CeilingTest {
   }
 
   @Test
-  void shouldLetACrowdAddFifteenSecondsToTheCeilingAndNoMore() {
+  void shouldLetAMassFailureAddFifteenSecondsToTheCeilingAndNoMore() {
     for (int n = 0; n < 50; n++) {
       register("c" + n, "derived", 100 * MILLI);
     }

@@ -2,7 +2,7 @@ package io.phial.core.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.saved.SavedChecks;
+import io.phial.core.record.SavedChecks;
 import io.phial.protocol.CheckResults;
 import org.junit.jupiter.api.Test;
 
@@ -25,10 +25,10 @@ class CheckTableTest {
 
     SavedChecks lean = failHalf("shop/last");
     assertThat(lean.keepsFailing()).isTrue();
-    assertThat(lean.unlistedMillis()).isEmpty();
+    assertThat(lean.unflushedMillis()).isEmpty();
     assertThat(lean.results().cause()).hasSize(40);
     SavedChecks full = failHalf("bank/db");
-    assertThat(full.unlistedMillis()).hasSize(31);
+    assertThat(full.unflushedMillis()).hasSize(31);
     assertThat(full.results().cause()).hasSize(100);
   }
 }

@@ -6,15 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.common.MalformedFrameException;
-import io.phial.core.saved.ClientRecord;
-import io.phial.core.saved.ClientRecordCodec;
-import io.phial.core.saved.ClientSpecCodec;
-import io.phial.core.saved.Evidence;
-import io.phial.core.saved.MalformedRecordException;
-import io.phial.core.saved.PastVerdict;
+import io.phial.core.record.ClientRecord;
+import io.phial.core.record.ClientRecordCodec;
+import io.phial.core.record.ClientSpecCodec;
+import io.phial.core.record.Evidence;
+import io.phial.core.record.LastVerdict;
+import io.phial.core.record.MalformedRecordException;
 import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.ClientType;
 import io.phial.core.spec.IntervalPreferences;
-import io.phial.core.spec.Watch;
 import io.phial.phi.model.PhiModel;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -59,7 +59,7 @@ class ClientRecordCodecTest {
           new byte[0],
           0,
           9,
-          new PastVerdict(6, Verdict.DEAD, Evidence.GOODBYE, "x", 2),
+          new LastVerdict(6, Verdict.DEAD, Evidence.GOODBYE, "x", 2),
           0,
           0,
           false,
@@ -85,7 +85,7 @@ class ClientRecordCodecTest {
   @Test
   void shouldReadUnknownEvidenceAsSilence() throws MalformedRecordException {
     assertThat(decode(EXAMPLE.replace("0304000178", "03ff000178")).last())
-        .isEqualTo(new PastVerdict(6, Verdict.DEAD, Evidence.SILENCE, "x", 2));
+        .isEqualTo(new LastVerdict(6, Verdict.DEAD, Evidence.SILENCE, "x", 2));
   }
 
   @Test
@@ -104,7 +104,7 @@ class ClientRecordCodecTest {
             "m".repeat(64),
             "a".repeat(61) + ":80",
             new IntervalPreferences(true, true, 86_400_000, true, 65_535),
-            new Watch.Job(nanos, null, 0));
+            new ClientType.Job(nanos, null, 0));
     ByteBuffer bytes = ByteBuffer.allocate(ClientSpecCodec.BYTES_MAX);
     ClientSpecCodec.write(spec, bytes);
     assertThat(ClientSpecCodec.read(bytes.flip())).isEqualTo(spec);
@@ -175,7 +175,7 @@ class ClientRecordCodecTest {
       @ForAll @IntRange(max = 500) int chars,
       @ForAll byte damage)
       throws MalformedRecordException {
-    PastVerdict past = new PastVerdict(7, verdict, evidence, "€".repeat(chars), 3);
+    LastVerdict past = new LastVerdict(7, verdict, evidence, "€".repeat(chars), 3);
     ClientRecord plain = new ClientRecord(ShardFixture.udp("a", 4), "n1", verdict, 5, new byte[0]);
     byte[] bytes = ClientRecordCodec.encode(plain.withLast(past));
     assertThat(ClientRecordCodec.decode(bytes).last()).isEqualTo(past);

@@ -2,8 +2,8 @@ package io.phial.core.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.limits.SharedCapacity;
-import io.phial.core.rows.RowStorage;
+import io.phial.core.overload.SharedCapacity;
+import io.phial.core.table.RowStorage;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

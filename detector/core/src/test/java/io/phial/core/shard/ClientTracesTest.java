@@ -7,7 +7,7 @@ import static io.phial.core.shard.ShardFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.phial.core.rows.RowStorage;
+import io.phial.core.table.RowStorage;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -33,7 +33,7 @@ class EvictionTest implements VerdictSink {
 
   @Test
   void shouldDropADeadJobLastAndAnExpectedClientNever() {
-    shard.keepListed(Set.of("expected"));
+    shard.keepRegistered(Set.of("expected"));
     shard.onMissing("expected", 0);
     shard.runs().onFailure(shard.declareJob(JOB, 0), "", 0, 0);
     shard.onGoodbye(shard.register(ShardFixture.udp("left", 0), 0), 0);

@@ -5,7 +5,7 @@ import static io.phial.core.shard.ShardFixture.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
-import io.phial.core.saved.ClientRecordCodec;
+import io.phial.core.record.ClientRecordCodec;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.IntervalPreferences;
 import io.phial.core.spec.IntervalRule;

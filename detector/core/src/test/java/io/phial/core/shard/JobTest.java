@@ -5,8 +5,8 @@ import static io.phial.core.shard.ShardFixture.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
-import io.phial.core.saved.ClientRecord;
-import io.phial.core.saved.ClientRecordCodec;
+import io.phial.core.record.ClientRecord;
+import io.phial.core.record.ClientRecordCodec;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
 import java.util.ArrayList;
@@ -95,7 +95,7 @@ class JobTest {
     assertThat(f.shard.record(row, "n2", f.now, EPOCH).lastSeenEpochMillis())
         .isEqualTo(EPOCH - 31 * DAY / MILLI);
     assertAllDieIn(20 * SECOND);
-    assertThat(f.shard.isOutOfSight(row)).isFalse();
+    assertThat(f.shard.mayBePartitioned(row)).isFalse();
     f.pass(700 * SECOND);
     assertThat(f.shard.size()).isOne();
   }

@@ -3,8 +3,8 @@ package io.phial.core.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Transport;
-import io.phial.core.saved.ClientRecordCodec;
-import io.phial.core.saved.MalformedRecordException;
+import io.phial.core.record.ClientRecordCodec;
+import io.phial.core.record.MalformedRecordException;
 import io.phial.core.spec.ClientSpec;
 import io.phial.testkit.Fuzz;
 import java.util.List;

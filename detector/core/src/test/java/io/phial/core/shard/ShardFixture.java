@@ -2,7 +2,7 @@ package io.phial.core.shard;
 
 import io.phial.Transport;
 import io.phial.Verdict;
-import io.phial.core.limits.SharedCapacity;
+import io.phial.core.overload.SharedCapacity;
 import io.phial.core.spec.ClientSpec;
 import java.util.ArrayList;
 import java.util.List;

@@ -11,7 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.Transport;
-import io.phial.core.saved.Evidence;
+import io.phial.core.record.Evidence;
 import io.phial.core.spec.ClientSpec;
 import java.lang.management.ManagementFactory;
 import org.junit.jupiter.api.Test;

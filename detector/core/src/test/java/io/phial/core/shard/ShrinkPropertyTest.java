@@ -2,10 +2,10 @@ package io.phial.core.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.limits.SharedCapacity;
-import io.phial.core.rows.DeadRowQueue;
-import io.phial.core.rows.RowStorage;
-import io.phial.core.rows.TimingWheel;
+import io.phial.core.overload.SharedCapacity;
+import io.phial.core.table.DeadRowQueue;
+import io.phial.core.table.RowStorage;
+import io.phial.core.table.TimingWheel;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

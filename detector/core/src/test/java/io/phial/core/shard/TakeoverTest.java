@@ -7,9 +7,9 @@ import static io.phial.Verdict.UNKNOWN;
 import static io.phial.core.shard.ShardFixture.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.limits.PhaseSpreader;
-import io.phial.core.saved.ClientRecord;
-import io.phial.core.saved.Evidence;
+import io.phial.core.overload.PhaseSpreader;
+import io.phial.core.record.ClientRecord;
+import io.phial.core.record.Evidence;
 import io.phial.core.spec.ClientSpec;
 import org.junit.jupiter.api.Test;
 

@@ -2,7 +2,7 @@ package io.phial.core.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.saved.ClientRecordCodec;
+import io.phial.core.record.ClientRecordCodec;
 import io.phial.protocol.ClientIds;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -56,7 +56,7 @@ public record GossipOptions(
   static final int PRIMED_BEATS = 3;
 
   /** Intervals after which silence counts even if too few beats have arrived. */
-  static final int PATIENCE_BEATS = 10;
+  static final int TIMEOUT_BEATS = 10;
 
   /** Checks every bound. */
   public GossipOptions {

@@ -45,7 +45,7 @@ public final class GossipProtocol {
   private final PausingNodeDetector pauses;
   private final RumourHandler news;
   private final HeartbeatExchange heartbeats;
-  private final AntiEntropy antiEntropy;
+  private final RosterAntiEntropy antiEntropy;
   private boolean running;
   private boolean left;
   private long lastInputNanos;
@@ -74,7 +74,7 @@ public final class GossipProtocol {
     pauses = new PausingNodeDetector(options, roster, gossipSender, health);
     news = new RumourHandler(options, roster, gossipSender, judge, lossyPeers, pauses, outbox);
     heartbeats = new HeartbeatExchange(options, roster, assignments, gossipSender, health, pinger);
-    antiEntropy = new AntiEntropy(options, roster, gossipSender, random);
+    antiEntropy = new RosterAntiEntropy(options, roster, gossipSender, random);
     joining = new JoinProtocol(options, roster, gossipSender, random);
   }
 
@@ -122,7 +122,7 @@ public final class GossipProtocol {
       } else {
         onSpoken(from, beat, shortBeat.wanted(), nowNanos);
       }
-    } else if (frame instanceof Frame.Spoken spoken) {
+    } else if (frame instanceof Frame.WithSender spoken) {
       onSpoken(from, spoken, frame instanceof Frame.Beat, nowNanos);
     }
     // The tick waits until the queued frames are read, which can take seconds when many nodes join.
@@ -132,8 +132,8 @@ public final class GossipProtocol {
     gossipSender.flush(nowNanos);
   }
 
-  private void onSpoken(Endpoint from, Frame.Spoken frame, boolean echoWanted, long nowNanos) {
-    Frame.Speaker by = frame.from();
+  private void onSpoken(Endpoint from, Frame.WithSender frame, boolean echoWanted, long nowNanos) {
+    Frame.SenderId by = frame.from();
     if (frame instanceof Frame.Inquiry inquiry) {
       onInquiry(from, inquiry);
       return;
@@ -174,7 +174,7 @@ public final class GossipProtocol {
     } else {
       onOther(peer, frame, nowNanos);
     }
-    if (frame instanceof Frame.Gossiping gossiping && !gossiping.rumours().isEmpty()) {
+    if (frame instanceof Frame.WithRumours gossiping && !gossiping.rumours().isEmpty()) {
       for (Rumour rumour : gossiping.rumours()) {
         news.onRumour(by, from, rumour, nowNanos);
       }
@@ -213,7 +213,7 @@ public final class GossipProtocol {
   }
 
   private void onJoin(Endpoint from, Frame.Join join, long nowNanos) {
-    Frame.Speaker by = join.from();
+    Frame.SenderId by = join.from();
     RosterEntry known = roster.get(by.id());
     boolean stranger = known == null || by.birth() > known.birth;
     RosterEntry peer = news.onJoin(join.node(), by.birth(), by.incarnation(), nowNanos);
@@ -231,7 +231,7 @@ public final class GossipProtocol {
     assignments.update(nowNanos);
   }
 
-  private void onStates(Frame.Speaker by, List<RosterSyncEntry> states, long nowNanos) {
+  private void onStates(Frame.SenderId by, List<RosterSyncEntry> states, long nowNanos) {
     long before = antiEntropy.digest();
     for (RosterSyncEntry state : states) {
       news.onState(by, state, nowNanos);
@@ -243,7 +243,7 @@ public final class GossipProtocol {
   /**
    * Updates and returns the sender's roster entry, or returns null if the frame must be ignored.
    */
-  private @Nullable RosterEntry recognise(Endpoint from, Frame.Speaker by, long nowNanos) {
+  private @Nullable RosterEntry recognise(Endpoint from, Frame.SenderId by, long nowNanos) {
     RosterEntry peer = roster.get(by.id());
     if (peer == null) {
       greet(from);
@@ -288,7 +288,7 @@ public final class GossipProtocol {
     }
   }
 
-  private void onOther(RosterEntry peer, Frame.Spoken frame, long nowNanos) {
+  private void onOther(RosterEntry peer, Frame.WithSender frame, long nowNanos) {
     if (frame instanceof Frame.Echo echo) {
       peer.health = (byte) echo.health();
       heartbeats.onEcho(peer, echo.echoSequence(), echo.echoHoldNanos(), nowNanos);
@@ -321,7 +321,7 @@ public final class GossipProtocol {
     long silence = peer.silenceNanos(nowNanos);
     // A pause at either end says nothing about the network. Learning it would hide the next one.
     boolean paused =
-        health.isDraining(nowNanos) || beat.health() == LocalHealth.Ill.RECOVERING.code;
+        health.isDraining(nowNanos) || beat.health() == LocalHealth.Impairment.RECOVERING.code;
     // Neither does an outage, such as a partition that has healed.
     boolean wasAway = peer.phi(nowNanos) >= options.outagePhi();
     watch.onBeat(beat.sequence(), nowNanos, paused || wasAway);
@@ -347,7 +347,7 @@ public final class GossipProtocol {
   }
 
   /** Handles the result of a probe. */
-  public void onProbe(String nodeId, ProbeResult result, long nowNanos) {
+  public void onProbe(String nodeId, ConnectResult result, long nowNanos) {
     if (!running) {
       return;
     }
@@ -357,18 +357,18 @@ public final class GossipProtocol {
       return;
     }
     peer.isRefused |=
-        (peer.hasClosed || peer.pings > Pinger.LOST_PINGS) && result == ProbeResult.REFUSED;
+        (peer.hasClosed || peer.pings > Pinger.LOST_PINGS) && result == ConnectResult.REFUSED;
     roster.publish(peer, nowNanos);
     boolean isLastProof = peer.hasClosed && peer.pings > Pinger.OVERDUE_PINGS;
-    if (isLastProof && result == ProbeResult.REFUSED) {
+    if (isLastProof && result == ConnectResult.REFUSED) {
       judge.declareDead(peer, AccusationKind.REFUSED, NodeReasonText.crashed(), nowNanos);
     } else if (isLastProof) {
-      peer.hasClosed = result != ProbeResult.ACCEPTED && !peer.isLost;
+      peer.hasClosed = result != ConnectResult.ACCEPTED && !peer.isLost;
     } else if (!peer.observed) {
       return;
-    } else if (result == ProbeResult.ACCEPTED) {
+    } else if (result == ConnectResult.ACCEPTED) {
       onAccepted(peer, nowNanos);
-    } else if (result == ProbeResult.REFUSED && mayAccuseOfRefusal()) {
+    } else if (result == ConnectResult.REFUSED && mayAccuseOfRefusal()) {
       judge.onRefused(peer, nowNanos);
       assignments.update(nowNanos);
     }
@@ -378,8 +378,8 @@ public final class GossipProtocol {
   private boolean mayAccuseOfRefusal() {
     // A refused connection is reliable evidence even if this node is deaf or lossy, but not after a
     // stall.
-    LocalHealth.Ill ill = health.ill();
-    return ill != LocalHealth.Ill.STARTING && ill != LocalHealth.Ill.RECOVERING;
+    LocalHealth.Impairment ill = health.ill();
+    return ill != LocalHealth.Impairment.STARTING && ill != LocalHealth.Impairment.RECOVERING;
   }
 
   private void onAccepted(RosterEntry peer, long nowNanos) {
@@ -482,7 +482,7 @@ public final class GossipProtocol {
         }
       }
     } else if (gap > options.intervalNanos()) {
-      health.hiccup(nowNanos);
+      health.onStall(nowNanos);
     }
   }
 

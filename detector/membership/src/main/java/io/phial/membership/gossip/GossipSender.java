@@ -74,8 +74,8 @@ final class GossipSender {
     return health;
   }
 
-  Frame.Speaker speaker() {
-    return new Frame.Speaker(self.id(), birth, incarnation);
+  Frame.SenderId speaker() {
+    return new Frame.SenderId(self.id(), birth, incarnation);
   }
 
   Rumour.Alive alive() {
@@ -220,7 +220,7 @@ final class GossipSender {
     }
     send(to, new Frame.JoinReply(speaker(), first));
     if (next < peers.size() && joined.left(nowNanos) > 0) {
-      joined.spend((double) (peers.size() - next) * AntiEntropy.ROW_BYTES);
+      joined.spend((double) (peers.size() - next) * RosterAntiEntropy.ROW_BYTES);
       sync(to, false, next);
     }
   }

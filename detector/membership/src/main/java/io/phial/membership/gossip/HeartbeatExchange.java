@@ -22,7 +22,7 @@ final class HeartbeatExchange {
   /** Maximum number of cached short names. The cache is cleared when it is full. */
   private static final int LIVES_MAX = 1024;
 
-  private record Life(RosterEntry peer, Frame.Speaker speaker) {
+  private record PeerIncarnation(RosterEntry peer, Frame.SenderId speaker) {
     /** Whether its peer has restarted, or this node no longer keeps track of its beats. */
     boolean isOver() {
       return peer.watch == null || peer.birth != speaker.birth();
@@ -36,7 +36,7 @@ final class HeartbeatExchange {
   private final LocalHealth health;
   private final Pinger pinger;
   private final long[] sentNanos = new long[SENT_MAX];
-  private final Map<Integer, Life> lives = new HashMap<>();
+  private final Map<Integer, PeerIncarnation> lives = new HashMap<>();
   private List<RosterEntry> lastTargets = List.of();
   private long sequence;
   private long dueNanos;
@@ -110,7 +110,7 @@ final class HeartbeatExchange {
       }
       // The subject learns of this node, and its answer names its observers.
       gossipSender.join(subject.node.gossip());
-      if (beats >= GossipOptions.PATIENCE_BEATS / 2) {
+      if (beats >= GossipOptions.TIMEOUT_BEATS / 2) {
         // That has not helped. Perhaps it has missed that its observers are gone.
         gossipSender.compareRosters(subject.node.gossip());
       }
@@ -153,7 +153,7 @@ final class HeartbeatExchange {
    * Expands a short beat, or returns null if its short name or sequence number cannot be resolved.
    */
   Frame.@Nullable Beat expand(Frame.ShortBeat beat, long nowNanos) {
-    Life life = lives.get(beat.life());
+    PeerIncarnation life = lives.get(beat.life());
     PeerObservation watch = life == null ? null : life.peer.watch;
     if (life == null || watch == null || life.isOver()) {
       lives.remove(beat.life());
@@ -181,15 +181,15 @@ final class HeartbeatExchange {
   }
 
   /** Caches the short name of a full beat's sender. */
-  void learn(RosterEntry peer, Frame.Speaker speaker) {
+  void learn(RosterEntry peer, Frame.SenderId speaker) {
     int name = Frame.ShortBeat.life(speaker);
     if (!lives.containsKey(name)) {
-      lives.values().removeIf(Life::isOver);
+      lives.values().removeIf(PeerIncarnation::isOver);
     }
     if (lives.size() >= LIVES_MAX) {
       lives.clear();
     }
-    lives.put(name, new Life(peer, speaker));
+    lives.put(name, new PeerIncarnation(peer, speaker));
   }
 
   /** Occasionally echoes a beat from a peer that gets no beats from this node. */

@@ -83,7 +83,7 @@ final class JoinProtocol {
         absentSeeds.remove(peer.node.gossip());
       }
     }
-    Samples.of(missing, 1, random).forEach(gossipSender::join);
-    Samples.of(absentSeeds, SEEDS_PER_ROUND_MAX, random).forEach(gossipSender::join);
+    RandomSamples.of(missing, 1, random).forEach(gossipSender::join);
+    RandomSamples.of(absentSeeds, SEEDS_PER_ROUND_MAX, random).forEach(gossipSender::join);
   }
 }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LocalHealth {
   /** The kind of impairment. Beats carry its code. */
-  enum Ill {
+  enum Impairment {
     /** The node is healthy. */
     NONE(0, "this node"),
     /** The node has just started and has received too few beats. */
@@ -26,7 +26,7 @@ final class LocalHealth {
     final int code;
     final String reason;
 
-    Ill(int code, String reason) {
+    Impairment(int code, String reason) {
       this.code = code;
       this.reason = reason;
     }
@@ -50,19 +50,19 @@ final class LocalHealth {
   private long recoverNanos;
   private long recoverSequence;
   private long judgeNanos;
-  private Ill ill = Ill.STARTING;
+  private Impairment ill = Impairment.STARTING;
 
   LocalHealth(GossipOptions options, ObserverAssignments assignments) {
     this.options = options;
     this.assignments = assignments;
   }
 
-  Ill ill() {
+  Impairment ill() {
     return ill;
   }
 
   boolean isImpaired() {
-    return ill != Ill.NONE;
+    return ill != Impairment.NONE;
   }
 
   /** True while sockets may still hold frames that arrived during a stall. */
@@ -83,7 +83,7 @@ final class LocalHealth {
     return watch != null
         && (watch.beats >= GossipOptions.PRIMED_BEATS
             || nowNanos - watch.observedNanos
-                >= GossipOptions.PATIENCE_BEATS * options.intervalNanos());
+                >= GossipOptions.TIMEOUT_BEATS * options.intervalNanos());
   }
 
   /** A refutation proves the peer is alive. Accusing it again immediately would cause flapping. */
@@ -101,7 +101,7 @@ final class LocalHealth {
   }
 
   /** Delays judging after a short pause, so that queued frames are read first. */
-  void hiccup(long nowNanos) {
+  void onStall(long nowNanos) {
     // Repeated pauses must not delay judging forever.
     if (nowNanos - judgeNanos >= options.intervalNanos()) {
       judgeNanos = nowNanos + 2 * options.tickNanos();
@@ -113,8 +113,8 @@ final class LocalHealth {
     recovering = true;
     recoverSequence = nextSequence;
     recoverNanos = nowNanos;
-    ill = starting ? Ill.STARTING : Ill.RECOVERING;
-    hiccup(nowNanos);
+    ill = starting ? Impairment.STARTING : Impairment.RECOVERING;
+    onStall(nowNanos);
   }
 
   /** Re-evaluates this node's health. */
@@ -127,15 +127,15 @@ final class LocalHealth {
     starting = starting && !hasStarted(nowNanos);
     recovering = recovering && !hasRecovered(nowNanos);
     if (starting) {
-      ill = Ill.STARTING;
+      ill = Impairment.STARTING;
     } else if (deaf) {
-      ill = Ill.DEAF;
+      ill = Impairment.DEAF;
     } else if (recovering) {
-      ill = Ill.RECOVERING;
+      ill = Impairment.RECOVERING;
     } else if (isLossy()) {
-      ill = Ill.LOSSY;
+      ill = Impairment.LOSSY;
     } else {
-      ill = isMute(nextSequence, nowNanos) ? Ill.MUTE : Ill.NONE;
+      ill = isMute(nextSequence, nowNanos) ? Impairment.MUTE : Impairment.NONE;
     }
   }
 

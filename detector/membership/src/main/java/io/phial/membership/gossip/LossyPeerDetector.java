@@ -129,7 +129,7 @@ final class LossyPeerDetector {
   }
 
   /** Handles another node's loss report about a subject. */
-  void onRumour(Frame.Speaker by, Rumour.Lossy rumour, RosterEntry subject, long nowNanos) {
+  void onRumour(Frame.SenderId by, Rumour.Lossy rumour, RosterEntry subject, long nowNanos) {
     if (subject.isGone() || rumour.incarnation() < subject.birth) {
       return;
     }

@@ -108,7 +108,7 @@ final class NodeJudge {
   /** Loss alone never makes a node DEAD. */
   private boolean isLossy(RosterEntry peer, long nowNanos) {
     return peer.isLossyOnly()
-        || (peer.health == LocalHealth.Ill.LOSSY.code
+        || (peer.health == LocalHealth.Impairment.LOSSY.code
             && nowNanos - peer.heardNanos < options.voteNanosMax());
   }
 

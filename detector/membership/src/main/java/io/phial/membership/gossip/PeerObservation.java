@@ -50,7 +50,7 @@ final class PeerObservation {
   double accusedPhi;
   int accusations;
   @Nullable Rumour epitaph;
-  int epitaphsLeft;
+  int deathNoticesLeft;
   boolean told;
   long toldNanos;
   boolean probed;
@@ -79,7 +79,7 @@ final class PeerObservation {
             && !peer.target
             && !peer.isOnTrial
             && votes.isEmpty()
-            && epitaphsLeft == 0
+            && deathNoticesLeft == 0
             && lossState.isQuiet();
     return quiet && (peer.state == PeerState.ALIVE || peer.isGone());
   }

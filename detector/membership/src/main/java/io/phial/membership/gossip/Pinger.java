@@ -334,9 +334,9 @@ final class Pinger {
           new Frame.PingRequest(
               gossipSender.speaker(),
               false,
-              Samples.of(subjects, Frame.PingRequest.SUBJECTS_MAX, random));
+              RandomSamples.of(subjects, Frame.PingRequest.SUBJECTS_MAX, random));
       List<RosterEntry> near = roster.peers().stream().filter(Pinger::isNear).toList();
-      asked.addAll(Samples.of(near, helpers, random));
+      asked.addAll(RandomSamples.of(near, helpers, random));
       asked.forEach(helper -> gossipSender.send(helper.node.gossip(), request));
     }
   }

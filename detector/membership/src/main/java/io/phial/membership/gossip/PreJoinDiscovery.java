@@ -29,7 +29,7 @@ public final class PreJoinDiscovery {
   private static final int FOUND_MAX = 1_024;
 
   private final NodeInfo self;
-  private final Frame.Speaker speaker;
+  private final Frame.SenderId speaker;
   private final BiConsumer<Endpoint, Frame> send;
   private final Map<Endpoint, Long> heardInRound = new HashMap<>();
   private long round;
@@ -48,7 +48,7 @@ public final class PreJoinDiscovery {
    */
   public PreJoinDiscovery(NodeInfo self, long incarnation, BiConsumer<Endpoint, Frame> send) {
     this.self = self;
-    this.speaker = new Frame.Speaker(self.id(), incarnation, incarnation);
+    this.speaker = new Frame.SenderId(self.id(), incarnation, incarnation);
     this.send = send;
   }
 
@@ -125,7 +125,7 @@ public final class PreJoinDiscovery {
    * @param owner the live node that has the sender's id, or null
    */
   static Frame.InquiryReply answer(
-      Frame.Speaker speaker, NodeInfo self, Frame.Inquiry inquiry, @Nullable NodeInfo owner) {
+      Frame.SenderId speaker, NodeInfo self, Frame.Inquiry inquiry, @Nullable NodeInfo owner) {
     boolean elsewhere = owner != null && !owner.gossip().equals(inquiry.node().gossip());
     return new Frame.InquiryReply(speaker, self, elsewhere ? owner : null);
   }

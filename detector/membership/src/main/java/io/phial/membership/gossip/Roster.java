@@ -198,7 +198,7 @@ final class Roster {
   }
 
   /** Marks a newly discovered node as already gone, without publishing an event. */
-  void bury(RosterEntry peer, PeerState as, String reason) {
+  void markGone(RosterEntry peer, PeerState as, String reason) {
     peer.state = as;
     peer.listed = as;
     peer.listedReason = reason;

@@ -39,7 +39,7 @@ final class RumourHandler {
     this.outbox = outbox;
   }
 
-  void onRumour(Frame.Speaker by, Endpoint from, Rumour rumour, long nowNanos) {
+  void onRumour(Frame.SenderId by, Endpoint from, Rumour rumour, long nowNanos) {
     if (rumour instanceof Rumour.Alive alive) {
       onAlive(alive.node(), alive.birth(), alive.incarnation(), nowNanos);
     } else if (rumour.subject().equals(gossipSender.self().id())) {
@@ -56,7 +56,7 @@ final class RumourHandler {
   }
 
   /** Merges an entry from another node's roster. */
-  void onState(Frame.Speaker by, RosterSyncEntry state, long nowNanos) {
+  void onState(Frame.SenderId by, RosterSyncEntry state, long nowNanos) {
     boolean gone =
         state.standing() == GossipedNodeState.DEAD || state.standing() == GossipedNodeState.LEFT;
     String id = state.node().id();
@@ -82,7 +82,7 @@ final class RumourHandler {
   /**
    * Records an unknown node that is already gone, so that it can be retried. Publishes no event.
    */
-  private void rememberGone(Frame.Speaker by, RosterSyncEntry state, long nowNanos) {
+  private void rememberGone(Frame.SenderId by, RosterSyncEntry state, long nowNanos) {
     if (roster.gone() >= GossipOptions.GONE_MAX) {
       // Second-hand entries must not evict first-hand ones.
       return;
@@ -90,7 +90,7 @@ final class RumourHandler {
     RosterEntry peer = roster.add(state.node(), state.birth(), state.incarnation(), nowNanos);
     if (peer != null) {
       PeerState as = state.standing() == GossipedNodeState.DEAD ? PeerState.DEAD : PeerState.LEFT;
-      roster.bury(peer, as, NodeReasonText.held(by.id(), state.evidence()));
+      roster.markGone(peer, as, NodeReasonText.held(by.id(), state.evidence()));
       peer.evidence = state.evidence();
       peer.hearsay = true;
     }
@@ -239,7 +239,7 @@ final class RumourHandler {
       // The peer may not know that it was declared dead, so notify it.
       PeerObservation watch = roster.watch(peer);
       watch.epitaph = gone(peer);
-      watch.epitaphsLeft = PeerObservation.EPITAPHS;
+      watch.deathNoticesLeft = PeerObservation.EPITAPHS;
     }
     if (reborn && !peer.isGone()) {
       roster.move(
@@ -289,8 +289,8 @@ final class RumourHandler {
   void tellEpitaph(RosterEntry peer) {
     PeerObservation watch = peer.watch;
     Rumour epitaph = watch == null ? null : watch.epitaph;
-    if (watch != null && epitaph != null && watch.epitaphsLeft > 0) {
-      watch.epitaphsLeft--;
+    if (watch != null && epitaph != null && watch.deathNoticesLeft > 0) {
+      watch.deathNoticesLeft--;
       gossipSender.tell(peer.node.gossip(), epitaph);
     }
   }
@@ -313,7 +313,7 @@ final class RumourHandler {
   }
 
   private void onOther(
-      Frame.Speaker by, Endpoint from, Rumour rumour, RosterEntry subject, long nowNanos) {
+      Frame.SenderId by, Endpoint from, Rumour rumour, RosterEntry subject, long nowNanos) {
     if (rumour instanceof Rumour.Lossy report && report.isAboutPauses()) {
       pauses.onRumour(report, subject, nowNanos);
     } else if (rumour instanceof Rumour.Lossy lossy) {
@@ -342,7 +342,11 @@ final class RumourHandler {
   }
 
   private void onVerdict(
-      Frame.Speaker by, Endpoint from, Rumour.Verdict verdict, RosterEntry subject, long nowNanos) {
+      Frame.SenderId by,
+      Endpoint from,
+      Rumour.Verdict verdict,
+      RosterEntry subject,
+      long nowNanos) {
     PeerState to =
         switch (verdict.standing()) {
           case LEFT -> PeerState.LEFT;
@@ -412,7 +416,7 @@ final class RumourHandler {
   }
 
   private void onAccusation(
-      Frame.Speaker by,
+      Frame.SenderId by,
       Endpoint from,
       Rumour.Accusation accusation,
       RosterEntry subject,

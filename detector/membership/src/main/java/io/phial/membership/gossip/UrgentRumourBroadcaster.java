@@ -106,7 +106,7 @@ final class UrgentRumourBroadcaster {
     live.removeIf(peer -> peer.isGone() || peer.listed == PeerState.UNREACHABLE);
     List<RosterEntry> chosen = successors(live);
     live.removeAll(chosen);
-    chosen.addAll(Samples.of(live, RANDOM, random));
+    chosen.addAll(RandomSamples.of(live, RANDOM, random));
     return chosen;
   }
 

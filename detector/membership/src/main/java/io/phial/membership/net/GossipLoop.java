@@ -435,7 +435,7 @@ public final class GossipLoop extends VerticleBase {
   private final class TransportListener implements GossipTransport.Listener {
     @Override
     public void onFrame(Endpoint from, Frame frame) {
-      if (frame instanceof Frame.Spoken || frame instanceof Frame.ShortBeat) {
+      if (frame instanceof Frame.WithSender || frame instanceof Frame.ShortBeat) {
         if (joined && !(frame instanceof Frame.InquiryReply && isSeeking())) {
           guarded(() -> membership.onFrame(from, frame, System.nanoTime()));
         } else {

@@ -9,7 +9,7 @@ import io.netty.util.NetUtil;
 import io.phial.Endpoint;
 import io.phial.common.MalformedFrameException;
 import io.phial.common.MalformedFrameException.Kind;
-import io.phial.membership.gossip.ProbeResult;
+import io.phial.membership.gossip.ConnectResult;
 import io.phial.membership.wire.Frame;
 import io.phial.membership.wire.FrameCodec;
 import io.phial.membership.wire.GossipBandwidthLimit;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends and receives sealed frames within the bandwidth budget, over UDP and TCP ({@link
- * GossipStreams}) on the same port number. Confined to one context.
+ * GossipTcpConnections}) on the same port number. Confined to one context.
  */
 final class GossipTransport {
   private static final Logger LOG = LoggerFactory.getLogger(GossipTransport.class);
@@ -73,7 +73,7 @@ final class GossipTransport {
   private final Listener listener;
   private final GossipCounts counts;
   private final GossipBandwidthLimit budget;
-  private final GossipStreams streams;
+  private final GossipTcpConnections streams;
 
   private final ByteBuffer out = ByteBuffer.allocate(FrameCodec.DATAGRAM_BYTES_MAX);
 
@@ -96,7 +96,7 @@ final class GossipTransport {
     this.budget = new GossipBandwidthLimit(BYTES_PER_SECOND_MAX);
 
     this.streams =
-        new GossipStreams(
+        new GossipTcpConnections(
             vertx,
             GossipLoop.CONNECTIONS_MAX,
             idleMillis,
@@ -164,7 +164,7 @@ final class GossipTransport {
   }
 
   /** Tries to connect and reports the result. */
-  void probe(String nodeId, Endpoint to, BiConsumer<String, ProbeResult> answer) {
+  void probe(String nodeId, Endpoint to, BiConsumer<String, ConnectResult> answer) {
     streams.probe(nodeId, to, answer);
   }
 
@@ -173,7 +173,7 @@ final class GossipTransport {
     streams.observe(subjects);
   }
 
-  /** See {@link GossipStreams#failingAmong}. */
+  /** See {@link GossipTcpConnections#failingAmong}. */
   List<String> failingAmong(Set<String> alive) {
     return streams.failingAmong(alive);
   }

@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A message between nodes. */
-public sealed interface Frame permits Frame.Spoken, Frame.ShortBeat, Frame.Hello, StreamPacket {
+public sealed interface Frame permits Frame.WithSender, Frame.ShortBeat, Frame.Hello, StreamPacket {
   /** Maximum rumours per frame. */
   int RUMOURS_MAX = 64;
 
@@ -13,13 +13,13 @@ public sealed interface Frame permits Frame.Spoken, Frame.ShortBeat, Frame.Hello
   int STATES_MAX = 1024;
 
   /** A membership frame that carries its sender's full identity. */
-  sealed interface Spoken extends Frame {
+  sealed interface WithSender extends Frame {
     /** The sender. */
-    Speaker from();
+    SenderId from();
   }
 
   /** A frame that carries rumours. */
-  sealed interface Gossiping extends Spoken {
+  sealed interface WithRumours extends WithSender {
     /** The piggybacked rumours, at most {@value #RUMOURS_MAX}. */
     List<Rumour> rumours();
   }
@@ -31,7 +31,7 @@ public sealed interface Frame permits Frame.Spoken, Frame.ShortBeat, Frame.Hello
    * @param birth the incarnation with which its process started
    * @param incarnation its incarnation now, at least its birth
    */
-  record Speaker(String id, long birth, long incarnation) {}
+  record SenderId(String id, long birth, long incarnation) {}
 
   /**
    * A heartbeat from a node to one of its observers.
@@ -44,14 +44,14 @@ public sealed interface Frame permits Frame.Spoken, Frame.ShortBeat, Frame.Hello
    *     are ignored
    */
   record Beat(
-      Speaker from,
+      SenderId from,
       long sequence,
       long intervalNanos,
       long echoSequence,
       long echoHoldNanos,
       int health,
       List<Rumour> rumours)
-      implements Gossiping {}
+      implements WithRumours {}
 
   /**
    * A compact heartbeat for a receiver that already knows the sender's short name.
@@ -77,25 +77,26 @@ public sealed interface Frame permits Frame.Spoken, Frame.ShortBeat, Frame.Hello
     public static final long HOLD_NANOS_MAX = 0xFFFFL * FrameBodyCodec.HOLD_UNIT_NANOS;
 
     /** Returns the short name for a node's incarnation. */
-    public static int life(Speaker speaker) {
+    public static int life(SenderId speaker) {
       long seed = speaker.birth() * 31 + speaker.incarnation();
       return (int) Xxh64.hash(speaker.id(), seed);
     }
   }
 
   /** Acknowledges a beat when there is no beat in the other direction to carry the echo. */
-  record Echo(Speaker from, long echoSequence, long echoHoldNanos, int health, List<Rumour> rumours)
-      implements Gossiping {}
+  record Echo(
+      SenderId from, long echoSequence, long echoHoldNanos, int health, List<Rumour> rumours)
+      implements WithRumours {}
 
   /** Rumours that cannot wait for the next beat. */
-  record Gossip(Speaker from, int health, List<Rumour> rumours) implements Gossiping {}
+  record Gossip(SenderId from, int health, List<Rumour> rumours) implements WithRumours {}
 
   /**
    * A reachability request or its answer.
    *
    * @param answer true for the answer
    */
-  record Ping(Speaker from, boolean answer) implements Spoken {}
+  record Ping(SenderId from, boolean answer) implements WithSender {}
 
   /**
    * Asks a node to ping others for the sender, or names those that have answered it.
@@ -103,7 +104,7 @@ public sealed interface Frame permits Frame.Spoken, Frame.ShortBeat, Frame.Hello
    * @param answer true for the answer
    * @param subjects the hashes of their ids
    */
-  record PingRequest(Speaker from, boolean answer, List<Long> subjects) implements Spoken {
+  record PingRequest(SenderId from, boolean answer, List<Long> subjects) implements WithSender {
     /** Maximum subjects per frame. */
     public static final int SUBJECTS_MAX = 100;
   }
@@ -113,10 +114,10 @@ public sealed interface Frame permits Frame.Spoken, Frame.ShortBeat, Frame.Hello
    *
    * @param digest covers every active node and its incarnation
    */
-  record Digest(Speaker from, long digest) implements Spoken {}
+  record Digest(SenderId from, long digest) implements WithSender {}
 
   /** Discovers nodes before joining. Does not add the sender to any roster. */
-  record Inquiry(Speaker from, NodeInfo node) implements Spoken {}
+  record Inquiry(SenderId from, NodeInfo node) implements WithSender {}
 
   /**
    * Answers an inquiry.
@@ -125,24 +126,25 @@ public sealed interface Frame permits Frame.Spoken, Frame.ShortBeat, Frame.Hello
    * @param holder the live node that has the requested id at another address; null if the id is
    *     free
    */
-  record InquiryReply(Speaker from, NodeInfo node, @Nullable NodeInfo holder) implements Spoken {}
+  record InquiryReply(SenderId from, NodeInfo node, @Nullable NodeInfo holder)
+      implements WithSender {}
 
   /** Makes the sender known, and asks for the receiver's roster. */
-  record Join(Speaker from, NodeInfo node) implements Spoken {}
+  record Join(SenderId from, NodeInfo node) implements WithSender {}
 
   /**
    * Answers a join.
    *
    * @param states the sender first, then as many rows as fit
    */
-  record JoinReply(Speaker from, List<RosterSyncEntry> states) implements Spoken {}
+  record JoinReply(SenderId from, List<RosterSyncEntry> states) implements WithSender {}
 
   /**
    * The sender's whole roster, over a connection.
    *
    * @param answer true when the receiver's roster is wanted in return
    */
-  record Sync(Speaker from, boolean answer, List<RosterSyncEntry> states) implements Spoken {}
+  record Sync(SenderId from, boolean answer, List<RosterSyncEntry> states) implements WithSender {}
 
   /**
    * Shows that a connection comes from a node of this cluster, and keeps it open.
@@ -152,5 +154,5 @@ public sealed interface Frame permits Frame.Spoken, Frame.ShortBeat, Frame.Hello
   record Hello(boolean carriesStream) implements Frame {}
 
   /** The sender's goodbye. */
-  record Leave(Speaker from) implements Spoken {}
+  record Leave(SenderId from) implements WithSender {}
 }

@@ -17,8 +17,8 @@ import io.phial.membership.wire.Frame.Join;
 import io.phial.membership.wire.Frame.JoinReply;
 import io.phial.membership.wire.Frame.Leave;
 import io.phial.membership.wire.Frame.Ping;
+import io.phial.membership.wire.Frame.SenderId;
 import io.phial.membership.wire.Frame.ShortBeat;
-import io.phial.membership.wire.Frame.Speaker;
 import io.phial.membership.wire.Frame.Sync;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -140,7 +140,7 @@ final class FrameBodyCodec {
   }
 
   private static InquiryReply readInquiryReply(ByteBuffer in) throws MalformedFrameException {
-    Speaker from = readSpeaker(in);
+    SenderId from = readSpeaker(in);
     NodeInfo node = readNodeOf(from, in);
     return new InquiryReply(from, node, readByte(in) == 0 ? null : NodeInfoCodec.read(in));
   }
@@ -158,7 +158,7 @@ final class FrameBodyCodec {
   }
 
   private static Beat readBeat(ByteBuffer in) throws MalformedFrameException {
-    Speaker from = readSpeaker(in);
+    SenderId from = readSpeaker(in);
     int flags = readByte(in);
     long sequence = WirePrimitives.readNumber(in, Long.MAX_VALUE);
     long interval = WirePrimitives.readNumber(in, INTERVAL_MILLIS_MAX) * Nanos.MILLI;
@@ -199,7 +199,7 @@ final class FrameBodyCodec {
   }
 
   private static Frame readPingRequest(ByteBuffer in) throws MalformedFrameException {
-    Speaker from = readSpeaker(in);
+    SenderId from = readSpeaker(in);
     boolean answer = readByte(in) != 0;
     int count = readByte(in);
     if (count > Frame.PingRequest.SUBJECTS_MAX) {
@@ -214,7 +214,7 @@ final class FrameBodyCodec {
   }
 
   private static Digest readDigest(ByteBuffer in) throws MalformedFrameException {
-    Speaker from = readSpeaker(in);
+    SenderId from = readSpeaker(in);
     WirePrimitives.need(in, Long.BYTES);
     return new Digest(from, in.getLong());
   }
@@ -225,7 +225,7 @@ final class FrameBodyCodec {
   }
 
   private static Echo readEcho(ByteBuffer in) throws MalformedFrameException {
-    Speaker from = readSpeaker(in);
+    SenderId from = readSpeaker(in);
     int flags = readByte(in);
     long sequence = WirePrimitives.readNumber(in, Long.MAX_VALUE);
     long hold = WirePrimitives.readNumber(in, HOLD_MICROS_MAX) * NANOS_PER_MICRO;
@@ -233,17 +233,17 @@ final class FrameBodyCodec {
   }
 
   private static Join readJoin(ByteBuffer in) throws MalformedFrameException {
-    Speaker from = readSpeaker(in);
+    SenderId from = readSpeaker(in);
     return new Join(from, readNodeOf(from, in));
   }
 
   private static Inquiry readInquiry(ByteBuffer in) throws MalformedFrameException {
-    Speaker from = readSpeaker(in);
+    SenderId from = readSpeaker(in);
     return new Inquiry(from, readNodeOf(from, in));
   }
 
   /** Reads the sender's node info and checks that the id matches. */
-  private static NodeInfo readNodeOf(Speaker from, ByteBuffer in) throws MalformedFrameException {
+  private static NodeInfo readNodeOf(SenderId from, ByteBuffer in) throws MalformedFrameException {
     NodeInfo node = NodeInfoCodec.read(in);
     if (!node.id().equals(from.id())) {
       throw new MalformedFrameException("node info does not match the sender's id");
@@ -251,16 +251,16 @@ final class FrameBodyCodec {
     return node;
   }
 
-  private static void writeHead(int type, Speaker from, ByteBuffer out) {
+  private static void writeHead(int type, SenderId from, ByteBuffer out) {
     out.put((byte) type);
     WirePrimitives.writeId(from.id(), out);
     writeLife(from.birth(), from.incarnation(), out);
   }
 
-  private static Speaker readSpeaker(ByteBuffer in) throws MalformedFrameException {
+  private static SenderId readSpeaker(ByteBuffer in) throws MalformedFrameException {
     String id = WirePrimitives.readId(in);
     long incarnation = WirePrimitives.readNumber(in, Long.MAX_VALUE);
-    return new Speaker(id, incarnation - WirePrimitives.readNumber(in, incarnation), incarnation);
+    return new SenderId(id, incarnation - WirePrimitives.readNumber(in, incarnation), incarnation);
   }
 
   /** Writes an incarnation and its offset from the birth. The offset usually takes one byte. */

@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  * Times are on the sender's monotonic clock.
  *
  * @param relay the third node that has passed it on, or null
- * @param fromRun identifies the sender's end of the stream, and grows when that end starts again
- * @param toRun the receiver's end as the sender knows it; 0 until it has heard from there
+ * @param fromIncarnation identifies the sender's end of the stream, and grows when that end starts
+ *     again
+ * @param toIncarnation the receiver's end as the sender knows it; 0 until it has heard from there
  * @param acknowledged the number of the last batch that the sender has received
  * @param offsetNanos the sender's clock minus the receiver's, plus the least delay that it has seen
  */
@@ -23,8 +24,8 @@ public record StreamPacket(
     String from,
     String to,
     @Nullable String relay,
-    long fromRun,
-    long toRun,
+    long fromIncarnation,
+    long toIncarnation,
     long acknowledged,
     long sentNanos,
     long offsetNanos,
@@ -45,17 +46,25 @@ public record StreamPacket(
    * Messages that are delivered once, and in the order of the batches' numbers.
    *
    * @param number 1 for the first batch of a stream
-   * @param horizonNanos the sender has now passed on all input that arrived before this time
+   * @param watermarkNanos the sender has now passed on all input that arrived before this time
    * @param epoch the view by which it routed that input
    * @param pauses true if no ticks follow until there are reports again
    */
   public record Batch(
-      long number, long horizonNanos, long epoch, boolean pauses, ByteBuffer messages) {}
+      long number, long watermarkNanos, long epoch, boolean pauses, ByteBuffer messages) {}
 
   /** Returns the packet as a third node passes it on. */
   public StreamPacket relayedBy(String node) {
     return new StreamPacket(
-        from, to, node, fromRun, toRun, acknowledged, sentNanos, offsetNanos, batch);
+        from,
+        to,
+        node,
+        fromIncarnation,
+        toIncarnation,
+        acknowledged,
+        sentNanos,
+        offsetNanos,
+        batch);
   }
 
   void write(ByteBuffer out) {
@@ -66,14 +75,14 @@ public record StreamPacket(
     if (relay != null) {
       WirePrimitives.writeId(relay, out);
     }
-    writeNumber(fromRun, out);
-    writeNumber(toRun, out);
+    writeNumber(fromIncarnation, out);
+    writeNumber(toIncarnation, out);
     writeNumber(acknowledged, out);
     out.putLong(sentNanos).putLong(offsetNanos);
     if (batch != null) {
       writeNumber(batch.number, out);
       writeNumber(batch.epoch, out);
-      writeNumber(batch.messages.remaining(), out.putLong(batch.horizonNanos));
+      writeNumber(batch.messages.remaining(), out.putLong(batch.watermarkNanos));
       out.put(batch.messages.duplicate());
     }
   }
@@ -100,11 +109,11 @@ public record StreamPacket(
   private static Batch readBatch(ByteBuffer in, boolean pauses) throws MalformedFrameException {
     long number = readNumber(in, Long.MAX_VALUE);
     long epoch = readNumber(in, Long.MAX_VALUE);
-    long horizonNanos = WirePrimitives.readLong(in);
+    long watermarkNanos = WirePrimitives.readLong(in);
     byte[] messages = WirePrimitives.readBytes(in);
     if (messages.length > MESSAGES_BYTES_MAX) {
       throw new MalformedFrameException("batch too long");
     }
-    return new Batch(number, horizonNanos, epoch, pauses, ByteBuffer.wrap(messages));
+    return new Batch(number, watermarkNanos, epoch, pauses, ByteBuffer.wrap(messages));
   }
 }

@@ -28,15 +28,15 @@ class AnnouncementTest {
   @BeforeEach
   void join() {
     self.start(List.of(), 0);
-    self.onFrame(peer.gossip(), new Frame.Join(new Frame.Speaker("p", 5, 5), peer), 0);
-    self.onFrame(peer.gossip(), new Frame.Ping(new Frame.Speaker("p", 5, 5), true), 0);
+    self.onFrame(peer.gossip(), new Frame.Join(new Frame.SenderId("p", 5, 5), peer), 0);
+    self.onFrame(peer.gossip(), new Frame.Ping(new Frame.SenderId("p", 5, 5), true), 0);
   }
 
   private void hear(long birth, long incarnation, long revision) {
     NodeInfo said = peer.with(new Announcement(revision, true, Map.of("v", "" + revision)));
     Rumour alive = new Rumour.Alive(said, birth, incarnation);
     self.onFrame(
-        peer.gossip(), new Frame.Gossip(new Frame.Speaker("p", 5, 9), 0, List.of(alive)), 0);
+        peer.gossip(), new Frame.Gossip(new Frame.SenderId("p", 5, 9), 0, List.of(alive)), 0);
   }
 
   private Map<String, String> metadata() {

@@ -28,7 +28,7 @@ final class BusyNodeTest {
 
   @Test
   void shouldBeatOncePerIntervalWithoutATick() {
-    Frame join = new Frame.Join(new Frame.Speaker("n2", 5, 5), node(2));
+    Frame join = new Frame.Join(new Frame.SenderId("n2", 5, 5), node(2));
     membership.start(List.of(), 0);
     for (; nowNanos <= 5_100 * MILLI; nowNanos += 10 * MILLI) {
       membership.onFrame(node(2).gossip(), join, nowNanos);
@@ -44,7 +44,7 @@ final class BusyNodeTest {
     membership.start(List.of(), 0);
     for (int i = 2; i <= 100; i++) {
       membership.onFrame(
-          node(i).gossip(), new Frame.Join(new Frame.Speaker("n" + i, 5, 5), node(i)), 0);
+          node(i).gossip(), new Frame.Join(new Frame.SenderId("n" + i, 5, 5), node(i)), 0);
     }
 
     assertThat(mostPingsPerTick(200, options.tickNanos())).isGreaterThan(20);

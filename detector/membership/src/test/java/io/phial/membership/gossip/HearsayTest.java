@@ -44,8 +44,8 @@ final class HearsayTest {
         .toList();
   }
 
-  private static Frame.Speaker speaker(String id) {
-    return new Frame.Speaker(id, 5, 5);
+  private static Frame.SenderId speaker(String id) {
+    return new Frame.SenderId(id, 5, 5);
   }
 
   /** Otherwise entries for dead nodes would circulate forever, gaining a day each time. */

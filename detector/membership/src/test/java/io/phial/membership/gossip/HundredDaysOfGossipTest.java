@@ -66,7 +66,8 @@ final class HundredDaysOfGossipTest {
 
     @Override
     public void probe(String nodeId, Endpoint to) {
-      ProbeResult result = running.containsKey(to) ? ProbeResult.ACCEPTED : ProbeResult.NO_ANSWER;
+      ConnectResult result =
+          running.containsKey(to) ? ConnectResult.ACCEPTED : ConnectResult.NO_ANSWER;
       network.add(() -> protocol.onProbe(nodeId, result, nowNanos));
     }
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tables stay within their bounds after every input, not only after cleanup. */
 final class MembershipTableSizesTest {
-  private static final Frame.Speaker TELLER = new Frame.Speaker("n0", 5, 5);
+  private static final Frame.SenderId TELLER = new Frame.SenderId("n0", 5, 5);
 
   private final GossipOptions options = GossipOptions.defaults();
   private final List<PeerEvent> events = new ArrayList<>();

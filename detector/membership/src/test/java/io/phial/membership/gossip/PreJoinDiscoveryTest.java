@@ -119,7 +119,7 @@ final class PreJoinDiscoveryTest {
   void shouldHearFromAnyMemberThatTheIdIsTakenUntilItsHolderIsGone() {
     takesPart(node("n1", 1), 5);
     GossipProtocol first = members.get(node("n1", 1).gossip());
-    Frame.Speaker other = new Frame.Speaker("n2", 5, 5);
+    Frame.SenderId other = new Frame.SenderId("n2", 5, 5);
     first.onFrame(node("n2", 2).gossip(), new Frame.Join(other, node("n2", 2)), nowNanos);
     PreJoinDiscovery twin = starts(node("n2", 3), 6, node("n1", 1));
     tick(twin);
@@ -134,7 +134,7 @@ final class PreJoinDiscoveryTest {
   void shouldLetANodeReturnToItsAddress() {
     takesPart(node("n1", 1), 5);
     GossipProtocol first = members.get(node("n1", 1).gossip());
-    Frame.Speaker before = new Frame.Speaker("n2", 5, 5);
+    Frame.SenderId before = new Frame.SenderId("n2", 5, 5);
     first.onFrame(node("n2", 2).gossip(), new Frame.Join(before, node("n2", 2)), nowNanos);
     PreJoinDiscovery again = starts(node("n2", 2), 6, node("n1", 1));
     tick(again);
@@ -158,7 +158,7 @@ final class PreJoinDiscoveryTest {
     takesPart(node("n1", 1), 5);
     GossipProtocol survivor = members.get(node("n1", 1).gossip());
     for (NodeInfo lost : List.of(node("n2", 2), node("n3", 3))) {
-      Frame.Speaker speaker = new Frame.Speaker(lost.id(), 5, 5);
+      Frame.SenderId speaker = new Frame.SenderId(lost.id(), 5, 5);
       survivor.onFrame(lost.gossip(), new Frame.Join(speaker, lost), nowNanos);
     }
     run(survivor, 600);
@@ -172,7 +172,7 @@ final class PreJoinDiscoveryTest {
   void shouldReportANamesakeThatStartedOutOfReach() {
     takesPart(node("n1", 1), 5);
     for (NodeInfo sender : List.of(node("n1", 1), node("n1", 2))) {
-      Frame join = new Frame.Join(new Frame.Speaker("n1", 5, 5), sender);
+      Frame join = new Frame.Join(new Frame.SenderId("n1", 5, 5), sender);
       deliver(sender.gossip(), node("n1", 1).gossip(), join);
     }
     assertThat(clashes).containsExactly("n1: 10.0.0.1 10.0.0.2");

@@ -27,7 +27,7 @@ class PreJoinPhaseTest {
   }
 
   private void answer(NodeInfo holder) {
-    Frame.Speaker speaker = new Frame.Speaker(other.id(), 5, 5);
+    Frame.SenderId speaker = new Frame.SenderId(other.id(), 5, 5);
     start.onFrame(other.gossip(), new Frame.InquiryReply(speaker, other, holder), now);
   }
 

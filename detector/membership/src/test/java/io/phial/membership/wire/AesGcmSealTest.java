@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 final class AesGcmSealTest {
   private static final KeyRing OLD = KeyRing.of(1, key(1));
-  private static final Frame LEAVE = new Frame.Leave(new Frame.Speaker("n1", 1, 1));
+  private static final Frame LEAVE = new Frame.Leave(new Frame.SenderId("n1", 1, 1));
 
   private long lastSalt;
 
@@ -151,7 +151,7 @@ final class AesGcmSealTest {
   void shouldKeepBeatsSmallAndLargeFramesInADatagram() {
     Frame beat =
         new Frame.Beat(
-            new Frame.Speaker("n1", 1_763_000_000L, 1_763_000_001L),
+            new Frame.SenderId("n1", 1_763_000_000L, 1_763_000_001L),
             10_000,
             400_000_000,
             10_001,
@@ -160,7 +160,7 @@ final class AesGcmSealTest {
             List.of());
     assertThat(encode(codec(OLD), beat)).hasSizeLessThanOrEqualTo(48);
     FrameCodec codec = codec(OLD);
-    Frame.Speaker longest = new Frame.Speaker("x".repeat(64), Long.MAX_VALUE / 2, Long.MAX_VALUE);
+    Frame.SenderId longest = new Frame.SenderId("x".repeat(64), Long.MAX_VALUE / 2, Long.MAX_VALUE);
     Frame widest =
         new Frame.Beat(
             longest,

@@ -54,7 +54,7 @@ final class FrameCodecTest {
     Random random = new Random(seed);
     byte[] bytes = new byte[6 + random.nextInt(200)];
     random.nextBytes(bytes);
-    byte[] header = encode(new Frame.Leave(new Frame.Speaker("n1", 1, 1)));
+    byte[] header = encode(new Frame.Leave(new Frame.SenderId("n1", 1, 1)));
     System.arraycopy(header, 0, bytes, 0, 3);
     bytes[3] = (byte) (1 + random.nextInt(10));
     bytes[4 % bytes.length] = (byte) random.nextInt(4);
@@ -66,7 +66,7 @@ final class FrameCodecTest {
 
   @Test
   void shouldTellOtherClustersAndNewerVersionsApart() {
-    byte[] bytes = encode(new Frame.Leave(new Frame.Speaker("n1", 1, 1)));
+    byte[] bytes = encode(new Frame.Leave(new Frame.SenderId("n1", 1, 1)));
     assertThat(kind(new FrameCodec("other"), bytes)).isEqualTo(Kind.FOREIGN);
     byte[] newer = bytes.clone();
     newer[0] = 2;
@@ -82,7 +82,7 @@ final class FrameCodecTest {
   void shouldKeepBeatsSmall() {
     Frame beat =
         new Frame.Beat(
-            new Frame.Speaker("n1", 1_763_000_000L, 1_763_000_001L),
+            new Frame.SenderId("n1", 1_763_000_000L, 1_763_000_001L),
             10_000,
             400_000_000,
             10_001,
@@ -104,7 +104,7 @@ final class FrameCodecTest {
   void shouldLeaveTheBufferAloneWhenItIsTooSmall() {
     ByteBuffer small = ByteBuffer.allocate(10);
     small.put((byte) 1);
-    Frame leave = new Frame.Leave(new Frame.Speaker("n1", 1, 1));
+    Frame leave = new Frame.Leave(new Frame.SenderId("n1", 1, 1));
     assertThatThrownBy(() -> codec.encode(leave, small))
         .isInstanceOf(BufferOverflowException.class);
     assertThat(small.position()).isEqualTo(1);

@@ -135,7 +135,7 @@ final class GoldenFramesTest {
   }
 
   private static Map<String, Frame> frames() {
-    Frame.Speaker by = new Frame.Speaker("n1", 1_790_000_000L, 1_790_000_001L);
+    Frame.SenderId by = new Frame.SenderId("n1", 1_790_000_000L, 1_790_000_001L);
     Endpoint gossip = new Endpoint("10.0.0.1", 7946);
     Endpoint clients = new Endpoint("10.0.0.1", 7070);
     Endpoint http = new Endpoint("fd00::1", 8080);

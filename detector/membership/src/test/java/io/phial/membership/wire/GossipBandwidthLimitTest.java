@@ -47,7 +47,7 @@ final class GossipBandwidthLimitTest {
 
   @Test
   void shouldKnowEveryFramesShare() {
-    Frame.Speaker by = new Frame.Speaker("n1", 1, 1);
+    Frame.SenderId by = new Frame.SenderId("n1", 1, 1);
     assertThat(GossipBandwidthLimit.shareOf(new Frame.Leave(by))).isEqualTo(Share.BEATS);
     assertThat(GossipBandwidthLimit.shareOf(new Frame.Gossip(by, 0, List.of())))
         .isEqualTo(Share.RUMOURS);

@@ -36,11 +36,11 @@ final class RandomFrames {
       case 9 -> new Frame.Digest(speaker(), random.nextLong());
       case 10 -> shortBeat();
       case 11 -> {
-        Frame.Speaker from = speaker();
+        Frame.SenderId from = speaker();
         yield new Frame.Inquiry(from, node(from.id()));
       }
       case 12 -> {
-        Frame.Speaker from = speaker();
+        Frame.SenderId from = speaker();
         NodeInfo holder = random.nextBoolean() ? node(id()) : null;
         yield new Frame.InquiryReply(from, node(from.id()), holder);
       }
@@ -53,7 +53,7 @@ final class RandomFrames {
     double phi = random.nextInt(2000) / 100.0;
     return switch (random.nextInt(6)) {
       case 0 -> {
-        Frame.Speaker life = speaker();
+        Frame.SenderId life = speaker();
         yield new Rumour.Alive(node(id()), life.birth(), life.incarnation());
       }
       case 1 ->
@@ -99,7 +99,7 @@ final class RandomFrames {
   }
 
   private Frame join() {
-    Frame.Speaker from = speaker();
+    Frame.SenderId from = speaker();
     return new Frame.Join(from, node(from.id()));
   }
 
@@ -122,7 +122,7 @@ final class RandomFrames {
   }
 
   private RosterSyncEntry state() {
-    Frame.Speaker life = speaker();
+    Frame.SenderId life = speaker();
     GossipedNodeState standing = standing(random.nextInt(4));
     AccusationKind evidence =
         random.nextBoolean() ? AccusationKind.SILENCE : AccusationKind.REFUSED;
@@ -154,9 +154,9 @@ final class RandomFrames {
     return new Endpoint(host, 1 + random.nextInt(65535));
   }
 
-  private Frame.Speaker speaker() {
+  private Frame.SenderId speaker() {
     long incarnation = number();
-    return new Frame.Speaker(
+    return new Frame.SenderId(
         id(), incarnation - random.nextInt(100) % (incarnation + 1), incarnation);
   }
 

@@ -83,7 +83,7 @@ final class ValueSealTest {
   void shouldNotTakeAFrameForAValue() throws Exception {
     AesGcmSeal gossip = new AesGcmSeal("test", OLD, () -> 9, new ReplayGuard());
     ByteBuffer frame = ByteBuffer.allocate(100);
-    new FrameCodec("test", gossip).encode(new Frame.Leave(new Frame.Speaker("n1", 1, 1)), frame);
+    new FrameCodec("test", gossip).encode(new Frame.Leave(new Frame.SenderId("n1", 1, 1)), frame);
     byte[] sealedBody = Arrays.copyOfRange(frame.array(), 13, frame.position());
     byte[] value = new byte[21 + sealedBody.length];
     ByteBuffer.wrap(value).putLong(0).put((byte) 1).putLong(9).putInt(0).put(sealedBody);

@@ -1,10 +1,10 @@
 package io.phial.node.api;
 
 import io.phial.common.Secret;
+import io.phial.node.admin.AdminWriter.Author;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.LogLevel;
-import io.phial.node.expect.Changes.Author;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.limits.FairQueue;
 import io.phial.node.logging.Logging;

@@ -1,10 +1,10 @@
 package io.phial.node.api;
 
-import io.phial.core.memory.DiskState;
+import io.phial.core.replication.DiskState;
 import io.phial.node.auth.Rights;
-import io.phial.node.disk.KeptSince;
-import io.phial.node.memory.Memory;
-import io.phial.node.memory.Snapshot;
+import io.phial.node.database.RetentionWatermarks;
+import io.phial.node.replication.ReplicatedStore;
+import io.phial.node.replication.Snapshot;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -37,15 +37,19 @@ public final class BackupApi {
 
   private final Vertx vertx;
   private final String node;
-  private final Memory memory;
-  private final Supplier<KeptSince> keptSince;
+  private final ReplicatedStore replicatedStore;
+  private final Supplier<RetentionWatermarks> keptSince;
   private int running;
 
   /** Creates the endpoint. The last argument says how far the verdicts have been pruned. */
-  public BackupApi(Vertx vertx, String node, Memory memory, Supplier<KeptSince> keptSince) {
+  public BackupApi(
+      Vertx vertx,
+      String node,
+      ReplicatedStore replicatedStore,
+      Supplier<RetentionWatermarks> keptSince) {
     this.vertx = vertx;
     this.node = node;
-    this.memory = memory;
+    this.replicatedStore = replicatedStore;
     this.keptSince = keptSince;
   }
 
@@ -62,7 +66,7 @@ public final class BackupApi {
       running++;
       Context loop = vertx.getOrCreateContext();
       // Once the status is sent, the reader can no longer be told why.
-      onLoop(loop, memory.latestVerdicts(1))
+      onLoop(loop, replicatedStore.latestVerdicts(1))
           .timeout(DISK_SECONDS_MAX, TimeUnit.SECONDS)
           .onComplete(
               read -> begin(loop, request, rights, answers),
@@ -77,7 +81,7 @@ public final class BackupApi {
       Context loop, HttpServerRequest request, Rights rights, HttpResponses answers) {
     AdminApi.audit(request, rights, "takes a backup");
     HttpServerResponse response = answers.head(request, 200, CONTENT_TYPE).setChunked(true);
-    onLoop(loop, Snapshot.of(memory))
+    onLoop(loop, Snapshot.of(replicatedStore))
         .compose(snapshot -> send(loop, snapshot, response))
         .andThen(sent -> running--)
         .compose(last -> response.end(Buffer.buffer(last)))
@@ -96,7 +100,7 @@ public final class BackupApi {
         new BackupFile.Header(
             BackupFile.VERSION,
             node,
-            memory.epochMillis(),
+            replicatedStore.epochMillis(),
             keptSince.get().allMillis(),
             keptSince.get().byTenant(),
             snapshot.isPartial(),

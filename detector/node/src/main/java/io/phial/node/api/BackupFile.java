@@ -3,8 +3,8 @@ package io.phial.node.api;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.MappingIterator;
-import io.phial.core.memory.Row;
-import io.phial.core.memory.Span;
+import io.phial.core.replication.Row;
+import io.phial.core.replication.SequenceRange;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.EOFException;
@@ -53,8 +53,8 @@ public final class BackupFile {
       boolean partial,
       long clock,
       long runningMillis,
-      List<Span> held,
-      List<Span> expired) {
+      List<SequenceRange> held,
+      List<SequenceRange> expired) {
     /** Rejects missing values. */
     public Header {
       Objects.requireNonNull(node, "node");

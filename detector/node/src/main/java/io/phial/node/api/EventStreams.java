@@ -59,7 +59,7 @@ final class EventStreams {
   /** Answers a request with the stream. */
   void open(HttpServerRequest request, Map<String, String> parameters, Rights rights)
       throws Unreadable {
-    EventWindow window = EventWindow.of(parameters, rights);
+    EventFilter window = EventFilter.of(parameters, rights);
     Supplier<EventJournal.Start> start = start(request, parameters.get("after"), window);
     HttpServerResponse response = request.response();
     response.putHeader("content-type", "text/event-stream");
@@ -114,7 +114,7 @@ final class EventStreams {
    * reconnecting browser sends the header along with the original URL.
    */
   private Supplier<EventJournal.Start> start(
-      HttpServerRequest request, @Nullable String after, EventWindow window) throws Unreadable {
+      HttpServerRequest request, @Nullable String after, EventFilter window) throws Unreadable {
     String lastId = request.getHeader("last-event-id");
     if (lastId != null && !lastId.isEmpty()) {
       return () -> window.resume(journal, lastId);

@@ -1,7 +1,7 @@
 package io.phial.node.api;
 
 import io.phial.node.events.EventJournal;
-import io.phial.node.events.EventLine;
+import io.phial.node.events.EventJson;
 import io.phial.node.events.VerdictEvent;
 import io.vertx.core.Context;
 import io.vertx.core.buffer.Buffer;
@@ -29,7 +29,7 @@ final class EventSubscriber {
   private final AtomicBoolean isWoken = new AtomicBoolean();
   private final EventJournal.Subscription subscription;
   private final Supplier<EventJournal.Start> start;
-  private final EventWindow window;
+  private final EventFilter window;
   private long position;
   private long idPosition;
   private boolean hasBegun;
@@ -50,7 +50,7 @@ final class EventSubscriber {
       HttpServerResponse response,
       EventJournal journal,
       Supplier<EventJournal.Start> start,
-      EventWindow window,
+      EventFilter window,
       LongConsumer onMissed) {
     this.window = window;
     this.context = context;
@@ -146,7 +146,7 @@ final class EventSubscriber {
       }
       lastId = item.id();
       text.append("event: verdict\nid: ").append(item.id());
-      text.append("\ndata: ").append(EventLine.encode(event)).append("\n\n");
+      text.append("\ndata: ").append(EventJson.encode(event)).append("\n\n");
     }
     return text.toString();
   }

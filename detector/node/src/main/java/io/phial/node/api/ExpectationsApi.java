@@ -2,23 +2,23 @@ package io.phial.node.api;
 
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
+import io.phial.node.admin.AdminWriter;
+import io.phial.node.admin.Expectations;
+import io.phial.node.admin.NodeRemoval;
 import io.phial.node.auth.Rights;
+import io.phial.node.config.ControllerStatus;
 import io.phial.node.config.Expectation;
-import io.phial.node.config.Management;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.ProbeSecrets;
 import io.phial.node.config.ProbeTarget;
-import io.phial.node.expect.Changes;
-import io.phial.node.expect.Expectations;
-import io.phial.node.expect.GoneNodes;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.http.HttpIngress;
-import io.phial.node.ingress.probe.ProbeCalls;
 import io.phial.node.limits.FairQueue;
-import io.phial.node.memory.Account;
-import io.phial.node.memory.NotKeptException;
-import io.phial.node.outbound.ProbeNetworks;
+import io.phial.node.outbound.ProbeAllowList;
+import io.phial.node.probe.ProbeExecutor;
+import io.phial.node.replication.NotDurableException;
+import io.phial.node.replication.StorageQuota;
 import io.phial.node.routing.ReportSink;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -47,21 +47,21 @@ public final class ExpectationsApi {
   private record Confirmed(Map<String, Object> fields, @Nullable ProbeTarget probe) {}
 
   private final Expectations table;
-  private final GoneNodes goneNodes;
-  private final Supplier<Future<ExpectationsAnswer>> counts;
+  private final NodeRemoval goneNodes;
+  private final Supplier<Future<ExpectationsResponse>> counts;
   private final ReportSink reports;
   private final String publicUrl;
-  private final ProbeNetworks networks;
+  private final ProbeAllowList networks;
   private final BiFunction<String, Rights, Future<Boolean>> retireAlerts;
-  private final ProbeCalls calls;
+  private final ProbeExecutor calls;
   private final FairQueue firstCalls = new FairQueue("first calls", 32, 0);
 
   /** Creates the endpoints. The counts must not fail. */
   public ExpectationsApi(
       Vertx vertx,
       Expectations table,
-      GoneNodes goneNodes,
-      Supplier<Future<ExpectationsAnswer>> counts,
+      NodeRemoval goneNodes,
+      Supplier<Future<ExpectationsResponse>> counts,
       ReportSink reports,
       NodeConfig config,
       BiFunction<String, Rights, Future<Boolean>> retireAlerts) {
@@ -71,13 +71,13 @@ public final class ExpectationsApi {
     this.counts = counts;
     this.reports = reports;
     this.publicUrl = config.publicUrl();
-    this.networks = ProbeNetworks.of(config);
-    this.calls = new ProbeCalls(vertx, networks);
+    this.networks = ProbeAllowList.of(config);
+    this.calls = new ProbeExecutor(vertx, networks);
   }
 
   void addTo(HttpRoutes routes, HttpResponses answers, HttpIngress pings, FairQueue lists) {
     var unknownPings = new FairQueue("unknown ping URLs", 32, 256);
-    routes.others(new PingEndpoint(table, pings, routes, unknownPings)::take);
+    routes.others(new JobPingEndpoint(table, pings, routes, unknownPings)::take);
     routes.add(
         "listExpectations",
         (request, parameters, rights) ->
@@ -110,7 +110,7 @@ public final class ExpectationsApi {
         });
   }
 
-  Future<ExpectationsAnswer> readableBy(Rights rights) {
+  Future<ExpectationsResponse> readableBy(Rights rights) {
     return counts.get().map(all -> all.within(rights));
   }
 
@@ -192,7 +192,7 @@ public final class ExpectationsApi {
     if (!rights.mayExpect(wanted.scope())) {
       return forbidden(wanted.id());
     } else if (wanted.management() != null
-        && !parameters.containsKey(Management.OPTION)
+        && !parameters.containsKey(ControllerStatus.OPTION)
         && !wanted.withSecretHash("").equals(before)) {
       String controller = wanted.management().controller();
       return Future.succeededFuture(
@@ -243,7 +243,7 @@ public final class ExpectationsApi {
             })
         .recover(
             cause ->
-                cause instanceof NotKeptException && wanted.schedule() != null
+                cause instanceof NotDurableException && wanted.schedule() != null
                     ? Future.succeededFuture(new Outcome(503, cause.getMessage() + NEW_URL_HINT))
                     : Future.failedFuture(cause));
   }
@@ -265,7 +265,7 @@ public final class ExpectationsApi {
   }
 
   private Future<Outcome> endAlerts(
-      String id, Rights rights, Changes.Author author, boolean removed, boolean retired) {
+      String id, Rights rights, AdminWriter.Author author, boolean removed, boolean retired) {
     if (!removed && !retired && rights.admin() && goneNodes.isLive(id)) {
       return Future.succeededFuture(
           new Outcome(409, "node " + id + " is ALIVE; only a silent node can be declared gone"));
@@ -312,11 +312,12 @@ public final class ExpectationsApi {
   }
 
   private static Future<Outcome> explain(Throwable cause) {
-    if (cause instanceof Changes.RefusedException || cause instanceof Account.FullException) {
+    if (cause instanceof AdminWriter.RefusedException
+        || cause instanceof StorageQuota.FullException) {
       return Future.succeededFuture(new Outcome(409, String.valueOf(cause.getMessage())));
     } else if (cause instanceof Expectations.ForbiddenException) {
       return forbidden(String.valueOf(cause.getMessage()));
-    } else if (cause instanceof NotKeptException) {
+    } else if (cause instanceof NotDurableException) {
       return Future.succeededFuture(new Outcome(503, String.valueOf(cause.getMessage())));
     }
     return Future.failedFuture(cause);

@@ -1,19 +1,19 @@
 package io.phial.node.api;
 
-import io.phial.core.memory.Row;
+import io.phial.core.replication.Row;
+import io.phial.node.admin.AvailabilityQuery;
 import io.phial.node.auth.Rights;
-import io.phial.node.disk.Past;
-import io.phial.node.disk.SavedHistory;
-import io.phial.node.disk.SavedHistory.Page;
-import io.phial.node.disk.SavedHistory.Position;
-import io.phial.node.disk.SavedHistory.Search;
-import io.phial.node.disk.Subjects;
-import io.phial.node.events.UptimeRecorder;
-import io.phial.node.expect.AvailabilityQuery;
+import io.phial.node.availability.UptimeRecorder;
+import io.phial.node.database.HistoryReader;
+import io.phial.node.database.HistoryTable;
+import io.phial.node.database.HistoryTable.Page;
+import io.phial.node.database.HistoryTable.Position;
+import io.phial.node.database.HistoryTable.Search;
+import io.phial.node.database.IdRanges;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.limits.FairQueue;
-import io.phial.node.memory.Memory;
-import io.phial.node.memory.Notices;
+import io.phial.node.replication.NotificationRows;
+import io.phial.node.replication.ReplicatedStore;
 import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -32,7 +32,7 @@ import java.util.function.Supplier;
 /** Answers questions about the past from this node's database. Thread-safe; no method blocks. */
 public final class HistoryApi {
   private static final List<String> KINDS_OF_CLIENTS =
-      List.of("client", "run", Past.CHECKS, "alert", Notices.KIND, "change");
+      List.of("client", "run", HistoryReader.CHECKS, "alert", NotificationRows.KIND, "change");
 
   /** Any read right shows these, as it shows the events about nodes. */
   private static final List<String> KINDS_OF_NODES = List.of("node", UptimeRecorder.KIND);
@@ -43,25 +43,28 @@ public final class HistoryApi {
   private static final long DISK_MILLIS_MAX = 250;
 
   private final Vertx vertx;
-  private final Memory memory;
-  private final SavedHistory saved;
+  private final ReplicatedStore replicatedStore;
+  private final HistoryTable saved;
   private final AvailabilityQuery availability;
   private final FairQueue lookUps = new FairQueue("look-ups", 64, 0);
 
   /** Creates the endpoints. */
   public HistoryApi(
-      Vertx vertx, Memory memory, SavedHistory saved, AvailabilityQuery availability) {
+      Vertx vertx,
+      ReplicatedStore replicatedStore,
+      HistoryTable saved,
+      AvailabilityQuery availability) {
     this.vertx = vertx;
-    this.memory = memory;
+    this.replicatedStore = replicatedStore;
     this.saved = saved;
     this.availability = availability;
   }
 
   /** Checks a request for {@code /v1/history}, and returns the work that answers it. */
   Supplier<Future<Buffer>> list(Map<String, String> parameters, Rights rights) throws Unreadable {
-    Subjects wanted = subjects(parameters);
-    Subjects readable = wanted.and(Subjects.ofPrefixes(rights.read()));
-    Map<String, Subjects> kinds = new LinkedHashMap<>();
+    IdRanges wanted = subjects(parameters);
+    IdRanges readable = wanted.and(IdRanges.ofPrefixes(rights.read()));
+    Map<String, IdRanges> kinds = new LinkedHashMap<>();
     KINDS_OF_CLIENTS.forEach(kind -> kinds.put(kind, readable));
     KINDS_OF_NODES.forEach(kind -> kinds.put(kind, wanted));
     if (parameters.containsKey("kind")) {
@@ -76,7 +79,7 @@ public final class HistoryApi {
     checkOrder(fromMillis, toMillis);
     Position before = Position.startOf(toMillis);
     if (parameters.containsKey("after")) {
-      before = Collections.min(List.of(before, HistoryAnswers.position(parameters.get("after"))));
+      before = Collections.min(List.of(before, HistoryResponses.position(parameters.get("after"))));
     }
     var search =
         new Search(
@@ -93,8 +96,8 @@ public final class HistoryApi {
                     saved.search(search).compose(page -> encode(page, readable, isPartial)));
   }
 
-  private Future<Buffer> encode(Page page, Subjects ids, boolean isPartial) {
-    return encode(() -> HistoryAnswers.history(page, saved.keptSinceMillis(ids), isPartial));
+  private Future<Buffer> encode(Page page, IdRanges ids, boolean isPartial) {
+    return encode(() -> HistoryResponses.history(page, saved.keptSinceMillis(ids), isPartial));
   }
 
   private Future<Buffer> encode(Callable<Object> answer) {
@@ -104,8 +107,8 @@ public final class HistoryApi {
   /** Checks a request for {@code /v1/availability}, and returns the work that answers it. */
   Supplier<Future<Buffer>> availability(Map<String, String> parameters, Rights rights)
       throws Unreadable {
-    Subjects clients = subjects(parameters).and(Subjects.ofPrefixes(rights.read()));
-    long nowMillis = memory.epochMillis();
+    IdRanges clients = subjects(parameters).and(IdRanges.ofPrefixes(rights.read()));
+    long nowMillis = replicatedStore.epochMillis();
     long toMillis = Math.min(nowMillis, time(parameters, "to", nowMillis));
     long fromMillis = time(parameters, "from", Math.max(0, toMillis - TimeUnit.DAYS.toMillis(1)));
     checkOrder(fromMillis, toMillis);
@@ -124,7 +127,7 @@ public final class HistoryApi {
                             found ->
                                 encode(
                                     () ->
-                                        HistoryAnswers.availability(
+                                        HistoryResponses.availability(
                                             found.availability(),
                                             found.unknown(),
                                             fromMillis,
@@ -134,20 +137,20 @@ public final class HistoryApi {
 
   /** Waits briefly for the newest rows to reach the disk, and tells whether any may be missing. */
   private Future<Boolean> isPartial() {
-    return memory
+    return replicatedStore
         .whenSaved()
         .timeout(DISK_MILLIS_MAX, TimeUnit.MILLISECONDS)
-        .map(done -> !memory.nodes().isCaughtUp() || !memory.hasMajority())
+        .map(done -> !replicatedStore.nodes().isCaughtUp() || !replicatedStore.hasMajority())
         .otherwise(true);
   }
 
   /** Adds a client's earlier verdicts if the disk answers at once. Never fails. */
-  Future<ClientRow> withLastVerdicts(ClientRow client) {
+  Future<ClientJson> withLastVerdicts(ClientJson client) {
     return lookUps
         .run(
             ClientIds.tenant(client.id()),
             () ->
-                memory
+                replicatedStore
                     .whenSaved()
                     .transform(done -> saved.latest("client", client.id(), LAST_VERDICTS)))
         .timeout(DISK_MILLIS_MAX, TimeUnit.MILLISECONDS)
@@ -156,14 +159,14 @@ public final class HistoryApi {
   }
 
   /** The owner's last verdict may be on its way, or be a good run, which has no such row. */
-  private static List<HistoryRow> lastVerdicts(List<Row> rows, ClientRow client) {
-    List<HistoryRow> all = new ArrayList<>();
+  private static List<VerdictJson> lastVerdicts(List<Row> rows, ClientJson client) {
+    List<VerdictJson> all = new ArrayList<>();
     rows.stream()
         .sorted(Comparator.comparingLong(Row::clock))
-        .map(HistoryRow::of)
+        .map(VerdictJson::of)
         .filter(Objects::nonNull)
         .forEach(all::add);
-    for (HistoryRow last : Objects.requireNonNullElse(client.history(), List.<HistoryRow>of())) {
+    for (VerdictJson last : Objects.requireNonNullElse(client.history(), List.<VerdictJson>of())) {
       if (all.stream().allMatch(row -> row.at() < last.at())) {
         all.add(last);
       }
@@ -171,13 +174,13 @@ public final class HistoryApi {
     return all.subList(Math.max(0, all.size() - LAST_VERDICTS), all.size());
   }
 
-  private static Subjects subjects(Map<String, String> parameters) throws Unreadable {
+  private static IdRanges subjects(Map<String, String> parameters) throws Unreadable {
     String id = parameters.getOrDefault("subject", "");
     String prefix = parameters.getOrDefault("prefix", "");
     if (!id.isEmpty() && !prefix.isEmpty()) {
       throw new Unreadable("give either subject or prefix, not both");
     }
-    return id.isEmpty() ? Subjects.ofPrefixes(List.of(prefix)) : Subjects.of(id);
+    return id.isEmpty() ? IdRanges.ofPrefixes(List.of(prefix)) : IdRanges.of(id);
   }
 
   private static long time(Map<String, String> parameters, String name, long ifAbsent) {

@@ -1,7 +1,10 @@
 package io.phial.node.api;
 
 import io.phial.Verdict;
-import io.phial.core.health.Ejections;
+import io.phial.core.kubernetes.EjectionLimiter;
+import io.phial.node.admin.Mutes;
+import io.phial.node.admin.PrefixPurge;
+import io.phial.node.admin.Revocations;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
@@ -9,17 +12,14 @@ import io.phial.node.auth.SignIn;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.StartException;
+import io.phial.node.eventloop.DedicatedEventLoop;
 import io.phial.node.events.EventJournal;
-import io.phial.node.expect.Clearing;
-import io.phial.node.expect.Mutes;
-import io.phial.node.expect.Revocations;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.ingress.udp.UdpIngress;
 import io.phial.node.limits.FairQueue;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ConnectionLimit;
-import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.OpenFileBudget;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
@@ -71,11 +71,11 @@ public final class HttpApi {
   /** The database answers one question at a time, so more would only wait there, unfairly. */
   private final FairQueue questions = new FairQueue("questions about the past", 2, 512);
 
-  private Function<Rights, Future<ExpectationsAnswer>> expected =
-      rights -> Future.succeededFuture(new ExpectationsAnswer(false, List.of()));
-  private Function<ClientRow, Future<ClientRow>> withPast = Future::succeededFuture;
+  private Function<Rights, Future<ExpectationsResponse>> expected =
+      rights -> Future.succeededFuture(new ExpectationsResponse(false, List.of()));
+  private Function<ClientJson, Future<ClientJson>> withPast = Future::succeededFuture;
   private @Nullable SignIn signIn;
-  private final List<PageHandler> pages;
+  private final List<WebUiHandler> pages;
   private volatile int tlsPort;
   private @Nullable Context context;
   private @Nullable Future<Buffer> document;
@@ -105,9 +105,9 @@ public final class HttpApi {
     this.answers = new HttpResponses(vertx, meters, http.queryTimeout());
     OriginPolicy origins = new OriginPolicy(bind, http.corsOrigins(), this::pageOrigins);
     this.routes = new HttpRoutes(vertx, meters, answers, room, authenticator, false, origins);
-    CrossOriginReads crossOrigin = new CrossOriginReads(http.corsOrigins(), origins);
-    PageHandler page = new PageHandler(queries::nodeUrls, null);
-    PageHandler securePage = new PageHandler(this::secureNodeUrls, null);
+    CorsPolicy crossOrigin = new CorsPolicy(http.corsOrigins(), origins);
+    WebUiHandler page = new WebUiHandler(queries::nodeUrls, null);
+    WebUiHandler securePage = new WebUiHandler(this::secureNodeUrls, null);
     pages = List.of(page, securePage);
     routes.others(crossOrigin::take);
     routes.others(request -> (request.isSSL() ? securePage : page).take(request));
@@ -117,7 +117,7 @@ public final class HttpApi {
             answers.json(
                 request,
                 200,
-                CallerAnswer.of(
+                WhoamiResponse.of(
                     authenticator.isOpen(), rights, signIn != null && signIn.isUsedBy(request))));
     routes.add("listNodes", (request, none, rights) -> nodes(request));
     routes.add("getView", (request, none, rights) -> answers.json(request, 200, queries.view()));
@@ -173,7 +173,7 @@ public final class HttpApi {
   }
 
   /** Lets an administrator free the room of a prefix too. Call before starting. */
-  public void clearing(Clearing clearing) {
+  public void clearing(PrefixPurge clearing) {
     routes.add(
         "forgetAll",
         (request, parameters, rights) -> {
@@ -192,20 +192,21 @@ public final class HttpApi {
   }
 
   /** Lets sick pods ask to leave their Services too. Call before starting. */
-  public void ejections(BiFunction<String, Ejections.State, Future<Ejections.Decision>> decider) {
+  public void ejections(
+      BiFunction<String, EjectionLimiter.State, Future<EjectionLimiter.Decision>> decider) {
     var queue = new FairQueue("requests for ejection", 16, 512);
     routes.add(
         "askEjection",
         (request, parameters, rights) -> {
           String id = Objects.requireNonNull(parameters.get("id"));
-          if (Ejections.groupOf(id).isEmpty()) {
+          if (EjectionLimiter.groupOf(id).isEmpty()) {
             throw new Unreadable("id", "GROUP/NAME", id);
           }
           String word = parameters.get("state");
           if (word == null) {
             throw new Unreadable("state is required");
           }
-          var state = Ejections.State.valueOf(word.toUpperCase(Locale.ROOT));
+          var state = EjectionLimiter.State.valueOf(word.toUpperCase(Locale.ROOT));
           json(
               queue,
               request,
@@ -242,7 +243,7 @@ public final class HttpApi {
   }
 
   /** Lists the alerts too. Call before starting. */
-  public void alerts(Function<Rights, AlertsAnswer> alerts) {
+  public void alerts(Function<Rights, AlertsResponse> alerts) {
     routes.add(
         "listAlerts", (request, none, rights) -> answers.json(request, 200, alerts.apply(rights)));
   }
@@ -262,7 +263,7 @@ public final class HttpApi {
 
   /** Registers datagram clients too. Call before starting. */
   public void sessions(UdpIngress udp) {
-    routes.add("openSession", new SessionEndpoint(udp, answers)::take);
+    routes.add("openSession", new UdpSessionEndpoint(udp, answers)::take);
   }
 
   /** Sets the socket configuration, which TLS requires. Call before starting. */
@@ -325,7 +326,7 @@ public final class HttpApi {
 
   private void document(HttpServerRequest request) {
     if (document == null) {
-      document = vertx.executeBlocking(() -> Buffer.buffer(ApiDocument.json()), false);
+      document = vertx.executeBlocking(() -> Buffer.buffer(OpenApiDocument.json()), false);
     }
     answers.later(request, document, json -> answers.send(request, 200, HttpResponses.JSON, json));
   }
@@ -366,16 +367,16 @@ public final class HttpApi {
         json -> answers.send(request, 200, HttpResponses.JSON, json));
   }
 
-  private Future<Buffer> clientsJson(ClientsAnswer answer) {
+  private Future<Buffer> clientsJson(ClientsResponse answer) {
     if (answer.clients().size() <= ROWS_ON_LOOP_MAX) {
       return Future.succeededFuture(encoded(answer));
     }
     return vertx.executeBlocking(() -> encoded(answer), false);
   }
 
-  private static Buffer encoded(ClientsAnswer answer) {
-    List<ClientRow> rows = answer.clients().stream().map(ClientRow::inList).toList();
-    return Buffer.buffer(Json.encode(new ClientsAnswer(answer.total(), answer.partial(), rows)));
+  private static Buffer encoded(ClientsResponse answer) {
+    List<ClientJson> rows = answer.clients().stream().map(ClientJson::inList).toList();
+    return Buffer.buffer(Json.encode(new ClientsResponse(answer.total(), answer.partial(), rows)));
   }
 
   private void client(HttpServerRequest request, Map<String, String> parameters) {
@@ -400,7 +401,7 @@ public final class HttpApi {
             request,
             rights.tenant(),
             () -> {
-              Future<ExpectationsAnswer> expectations = expected.apply(rights);
+              Future<ExpectationsResponse> expectations = expected.apply(rights);
               return queries.summary(rights).compose(summary -> expectations.map(summary::with));
             }),
         found ->

@@ -1,8 +1,8 @@
 package io.phial.node.api;
 
 import io.phial.common.DurationText;
-import io.phial.node.disk.SavedHistory;
-import io.phial.node.ingress.Problem;
+import io.phial.node.database.HistoryTable;
+import io.phial.node.ingress.HttpProblem;
 import io.phial.node.limits.FairQueue;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -83,8 +83,10 @@ final class HttpResponses {
             .map(check -> check.getKey() + ": " + check.getValue())
             .collect(Collectors.joining("; "));
     JsonObject problem =
-        Problem.of(503, failures).put("checks", health.checks()).put("problems", health.problems());
-    send(request, 503, Problem.CONTENT_TYPE, problem.toBuffer());
+        HttpProblem.of(503, failures)
+            .put("checks", health.checks())
+            .put("problems", health.problems());
+    send(request, 503, HttpProblem.CONTENT_TYPE, problem.toBuffer());
   }
 
   /**
@@ -106,12 +108,12 @@ final class HttpResponses {
 
   /** Sends a problem document. */
   void error(HttpServerRequest request, int status, String message) {
-    send(request, status, Problem.CONTENT_TYPE, Problem.of(status, message).toBuffer());
+    send(request, status, HttpProblem.CONTENT_TYPE, HttpProblem.of(status, message).toBuffer());
   }
 
   /** Sends a 503, unless the request has asked for too much. The cause appears only in the log. */
   void failed(HttpServerRequest request, Throwable cause) {
-    if (cause instanceof SavedHistory.TooLargeException) {
+    if (cause instanceof HistoryTable.TooLargeException) {
       error(request, 400, String.valueOf(cause.getMessage()));
       return;
     }

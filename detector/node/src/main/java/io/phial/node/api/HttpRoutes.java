@@ -3,16 +3,16 @@ package io.phial.node.api;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
-import io.phial.node.api.ApiDocument.Operation;
+import io.phial.node.api.OpenApiDocument.Operation;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.SignIn;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.ConnectionGuard;
-import io.phial.node.memory.Account;
-import io.phial.node.memory.NotKeptException;
 import io.phial.node.metrics.Metrics;
+import io.phial.node.replication.NotDurableException;
+import io.phial.node.replication.StorageQuota;
 import io.phial.node.sockets.ConnectionCloser;
 import io.phial.node.sockets.ConnectionLimit;
 import io.phial.node.sockets.HttpBacklogLimit;
@@ -177,8 +177,8 @@ final class HttpRoutes {
                           onLoop -> {
                             if (done.succeeded()) {
                               answers.json(request, 200, Map.of("signedIn", isIn));
-                            } else if (done.cause() instanceof NotKeptException
-                                || done.cause() instanceof Account.FullException) {
+                            } else if (done.cause() instanceof NotDurableException
+                                || done.cause() instanceof StorageQuota.FullException) {
                               answers.error(
                                   request, 503, String.valueOf(done.cause().getMessage()));
                             } else {
@@ -274,7 +274,7 @@ final class HttpRoutes {
 
   private List<Route> buildRoutes() {
     Map<String, Route> byPath = new HashMap<>();
-    for (Operation operation : ApiDocument.operations().values()) {
+    for (Operation operation : OpenApiDocument.operations().values()) {
       Handlers handlers = operations.get(operation.id());
       if (handlers != null) {
         var methods = byPath.computeIfAbsent(operation.path(), Route::of).methods();

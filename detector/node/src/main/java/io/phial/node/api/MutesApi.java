@@ -1,9 +1,9 @@
 package io.phial.node.api;
 
+import io.phial.node.admin.Mutes;
+import io.phial.node.admin.Mutes.Mute;
 import io.phial.node.api.ExpectationsApi.Outcome;
 import io.phial.node.auth.Rights;
-import io.phial.node.expect.Mutes;
-import io.phial.node.expect.Mutes.Mute;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.vertx.core.Future;

@@ -24,16 +24,16 @@ public interface NodeQueries {
   }
 
   /** The nodes as this one sees them. */
-  Future<NodesAnswer> nodes();
+  Future<NodesResponse> nodes();
 
   /** Returns this node's current view. */
-  ViewAnswer view();
+  ViewResponse view();
 
   /**
    * A page of clients of the whole cluster, or of this node alone when {@link
    * ClientsQuery#local()}. Nodes that do not answer make the answer partial, not failed.
    */
-  Future<ClientsAnswer> clients(ClientsQuery query);
+  Future<ClientsResponse> clients(ClientsQuery query);
 
   /**
    * Looks up a client anywhere in the cluster. The result is empty only if all slots are known to
@@ -41,22 +41,22 @@ public interface NodeQueries {
    *
    * @param local true to query only this node
    */
-  Future<Optional<ClientRow>> client(String id, boolean local);
+  Future<Optional<ClientJson>> client(String id, boolean local);
 
   /**
    * Summarizes the nodes and the clients that the caller may read. Nodes that do not answer make
    * the answer partial, not failed.
    */
-  Future<SummaryAnswer> summary(Rights rights);
+  Future<SummaryResponse> summary(Rights rights);
 
   /**
    * Counts the readable clients under a prefix, and lists at most {@code limit} groups of the next
    * level. Nodes that do not answer make the answer partial, not failed.
    */
-  Future<GroupsAnswer> groups(String prefix, int limit, Rights rights);
+  Future<GroupsResponse> groups(String prefix, int limit, Rights rights);
 
   /** Returns a client's recent beats and phi. The result is empty for an unknown client. */
-  Future<Optional<TraceAnswer>> trace(String id);
+  Future<Optional<TraceResponse>> trace(String id);
 
   /** Returns the API of each member, dead ones too, as a URL with TLS only if it must be. */
   List<String> nodeUrls();

@@ -1,6 +1,6 @@
 package io.phial.node.api;
 
-import io.phial.node.api.ApiDocument.Operation;
+import io.phial.node.api.OpenApiDocument.Operation;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.protocol.ClientIds;

@@ -1,6 +1,6 @@
 package io.phial.node.api;
 
-import io.phial.node.api.ApiDocument.Operation;
+import io.phial.node.api.OpenApiDocument.Operation;
 import io.phial.node.auth.Rights;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

@@ -6,9 +6,9 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
 import io.phial.node.config.Url;
 import io.phial.node.limits.FairQueue;
-import io.phial.node.memory.Account;
 import io.phial.node.outbound.Outbound;
 import io.phial.node.outbound.OutboundHttp;
+import io.phial.node.replication.StorageQuota;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.Cookie;
@@ -245,7 +245,7 @@ final class OpenIdProvider {
             ? "the request is invalid"
             : cause instanceof AuthenticationException
                     || cause instanceof FairQueue.FullException
-                    || cause instanceof Account.FullException
+                    || cause instanceof StorageQuota.FullException
                 ? String.valueOf(cause.getMessage())
                 : Outbound.describe(cause);
     request

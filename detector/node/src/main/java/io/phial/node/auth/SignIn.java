@@ -1,9 +1,9 @@
 package io.phial.node.auth;
 
-import io.phial.node.auth.Sessions.Session;
+import io.phial.node.auth.BrowserSessions.Session;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
-import io.phial.node.memory.Memory;
+import io.phial.node.replication.ReplicatedStore;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -29,7 +29,7 @@ public final class SignIn {
   private static final int RETRY_MILLIS = 1_000;
 
   private final AccessControl access;
-  private final Sessions sessions;
+  private final BrowserSessions sessions;
   private final String cookieName;
   private final @Nullable OpenIdProvider provider;
 
@@ -37,9 +37,10 @@ public final class SignIn {
   private final Map<String, Future<Rights>> renewals = new HashMap<>();
 
   /** Creates it without calling the provider. */
-  public SignIn(Vertx vertx, NodeConfig config, AccessControl access, Memory memory) {
+  public SignIn(
+      Vertx vertx, NodeConfig config, AccessControl access, ReplicatedStore replicatedStore) {
     this.access = access;
-    sessions = new Sessions(memory);
+    sessions = new BrowserSessions(replicatedStore);
     cookieName = "phial-" + config.get(Settings.CLUSTER_NAME);
     provider =
         config.get(Settings.AUTH_SIGN_IN_CLIENT).isEmpty()
@@ -94,7 +95,7 @@ public final class SignIn {
               long nowMillis = System.currentTimeMillis();
               long endMillis =
                   Math.min(
-                      nowMillis + Sessions.LIFE_MILLIS_MAX,
+                      nowMillis + BrowserSessions.LIFE_MILLIS_MAX,
                       refreshToken.isEmpty() ? rights.expiresAtMillis() : Long.MAX_VALUE);
               Future<String> value =
                   sessions.open(

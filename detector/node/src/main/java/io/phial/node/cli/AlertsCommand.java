@@ -30,14 +30,14 @@ final class AlertsCommand extends QueryCommand {
     if (action != null) {
       return test();
     }
-    Fields answer = api.call("GET", "/v1/alerts");
+    JsonFields answer = api.call("GET", "/v1/alerts");
     output.print(answer, terminal -> table(answer, terminal));
     return Main.OK;
   }
 
   private int test() throws IOException {
-    Fields answer = api.call("POST", "/v1/admin/test-alert");
-    List<Fields> receivers = answer.objects("receivers");
+    JsonFields answer = api.call("POST", "/v1/admin/test-alert");
+    List<JsonFields> receivers = answer.objects("receivers");
     if (receivers.isEmpty()) {
       throw new IOException("the node has no receivers: start it with PHIAL_ALERTS_RECEIVERS=URL");
     }
@@ -47,12 +47,12 @@ final class AlertsCommand extends QueryCommand {
     return receivers.stream().allMatch(one -> one.is("accepted")) ? Main.OK : Main.FAILED;
   }
 
-  private static String status(Fields alert) {
+  private static String status(JsonFields alert) {
     String open = alert.is("warning") ? "warning" : "open";
     return alert.has("mutedUntil") ? "muted" : alert.has("closesAt") ? "recovering" : open;
   }
 
-  private static String closing(Fields alert) {
+  private static String closing(JsonFields alert) {
     if (!alert.has("closesAt")) {
       return "";
     }
@@ -60,16 +60,16 @@ final class AlertsCommand extends QueryCommand {
     return "; closes in " + DurationText.rounded(Math.max(0, millis) * Nanos.MILLI);
   }
 
-  private static String members(Fields alert) {
+  private static String members(JsonFields alert) {
     return alert.objects("members").stream()
         .map(member -> "; " + member.text("id") + ": " + member.text("reason"))
         .collect(Collectors.joining());
   }
 
-  private static String table(Fields answer, Terminal terminal) {
+  private static String table(JsonFields answer, Terminal terminal) {
     TextTable table =
         new TextTable("SUBJECT", "KIND", "DURATION", "STATUS", "REASON").optional("KIND");
-    for (Fields alert : answer.objects("alerts")) {
+    for (JsonFields alert : answer.objects("alerts")) {
       double endMillis =
           alert.has("recoveredAt") ? alert.number("recoveredAt") : System.currentTimeMillis();
       String lastLine = alert.text("details").strip().lines().reduce("", (a, b) -> b);

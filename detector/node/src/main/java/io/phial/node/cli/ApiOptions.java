@@ -3,11 +3,11 @@ package io.phial.node.cli;
 import static io.phial.client.access.NodeApi.encoded;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import io.phial.client.access.AccessProblems;
+import io.phial.client.access.AccessErrorText;
 import io.phial.client.access.Credentials;
 import io.phial.common.AddressCharacterException;
 import io.phial.node.config.Url;
-import io.phial.node.ingress.Problem;
+import io.phial.node.ingress.HttpProblem;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -61,17 +61,17 @@ final class ApiOptions {
     }
   }
 
-  Fields client(String id) throws IOException {
+  JsonFields client(String id) throws IOException {
     return call("GET", "/v1/clients/" + encoded(id));
   }
 
-  Fields groups(String prefix, int limit) throws IOException {
+  JsonFields groups(String prefix, int limit) throws IOException {
     return list("/v1/groups?limit=" + limit + parameter("prefix", prefix), "groups");
   }
 
   /** Gets an answer that must have a list with this name. */
-  Fields list(String path, String name) throws IOException {
-    Fields answer = call("GET", path);
+  JsonFields list(String path, String name) throws IOException {
+    JsonFields answer = call("GET", path);
     if (!answer.has(name)) {
       throw new IOException(api + " sent no " + name + ADVICE);
     }
@@ -88,14 +88,14 @@ final class ApiOptions {
    *
    * @throws IOException with a user-facing message if the request fails
    */
-  Fields call(String method, String path) throws IOException {
+  JsonFields call(String method, String path) throws IOException {
     return call(method, path, null);
   }
 
   /** As above, with a text as the request's body. */
-  Fields call(String method, String path, byte @Nullable [] text) throws IOException {
+  JsonFields call(String method, String path, byte @Nullable [] text) throws IOException {
     try (InputStream body = send(connect(method, path, "application/json", TIMEOUT, null, text))) {
-      return Fields.parse(body.readAllBytes());
+      return JsonFields.parse(body.readAllBytes());
     } catch (JsonProcessingException e) {
       throw new IOException(api + " sent no JSON" + ADVICE, e);
     }
@@ -151,11 +151,11 @@ final class ApiOptions {
   }
 
   private IOException unreached(IOException e) {
-    String problem = AccessProblems.describe(e);
+    String problem = AccessErrorText.describe(e);
     return new IOException(
         api
             + ": "
-            + (e instanceof SSLException ? AccessProblems.withAdvice(problem) : problem + ADVICE),
+            + (e instanceof SSLException ? AccessErrorText.withAdvice(problem) : problem + ADVICE),
         e);
   }
 
@@ -215,16 +215,17 @@ final class ApiOptions {
     if (status == 200) {
       return request.getInputStream();
     }
-    String problem = AccessProblems.describe(request);
+    String problem = AccessErrorText.describe(request);
     if (status == 401 || status == 403) {
-      throw new IOException(api + ": " + AccessProblems.withAdvice(problem));
+      throw new IOException(api + ": " + AccessErrorText.withAdvice(problem));
     }
     // The node names its parameter, but the user typed an option.
     String option = "--" + problem.replaceFirst("^interval ", "every ");
     if (status == 400 && spec.findOption(option.split(" ", 2)[0]) != null) {
       throw new ParameterException(spec.commandLine(), option);
     }
-    if (!Problem.CONTENT_TYPE.equals(request.getContentType()) || problem.equals("no such path")) {
+    if (!HttpProblem.CONTENT_TYPE.equals(request.getContentType())
+        || problem.equals("no such path")) {
       problem = api + ": " + problem + ADVICE;
     }
     throw status == 404 ? new NotFoundException(problem) : new IOException(problem);

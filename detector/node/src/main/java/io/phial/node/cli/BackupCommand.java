@@ -1,10 +1,10 @@
 package io.phial.node.cli;
 
-import io.phial.core.memory.Row;
+import io.phial.core.replication.Row;
 import io.phial.node.api.BackupFile;
 import io.phial.node.config.ProbeSecrets;
-import io.phial.node.memory.Account;
-import io.phial.node.memory.JobFacts;
+import io.phial.node.replication.JobStore;
+import io.phial.node.replication.StorageQuota;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
@@ -51,7 +51,7 @@ final class BackupCommand extends QueryCommand {
     next.toFile().deleteOnExit();
     try {
       download(next);
-      Fields result = check(next);
+      JsonFields result = check(next);
       Files.move(next, target, StandardCopyOption.ATOMIC_MOVE);
       output.print(
           result,
@@ -82,14 +82,14 @@ final class BackupCommand extends QueryCommand {
   }
 
   /** Reads the whole file as a restore would, because a proxy may end a broken answer properly. */
-  private Fields check(Path saved) throws IOException {
+  private JsonFields check(Path saved) throws IOException {
     try (BackupFile.Reader backup = BackupFile.Reader.open(saved)) {
       Map<String, Long> secrets = new HashMap<>();
       for (Row row = backup.next(); row != null; row = backup.next()) {
         secrets.merge(row.isRemoval() ? "" : secretOf(row.text()), 1L, Long::sum);
       }
       RestoreCommand.warnIfPartial(backup.header(), spec);
-      return Fields.empty()
+      return JsonFields.empty()
           .with("node", backup.header().node())
           .with("takenAt", backup.header().takenAt())
           .with("partial", backup.header().partial())
@@ -97,18 +97,18 @@ final class BackupCommand extends QueryCommand {
           .with("probesWithSecrets", secrets.getOrDefault("probe", 0L))
           .with("logs", secrets.getOrDefault("log", 0L))
           .with("pingUrls", secrets.getOrDefault("ping", 0L))
-          .with("signIns", secrets.getOrDefault(Account.SESSION, 0L));
+          .with("signIns", secrets.getOrDefault(StorageQuota.SESSION, 0L));
     }
   }
 
   /** Names what a row may reveal. */
   private static String secretOf(Row.Text row) {
-    if (row.kind().equals(Account.EXPECTATION)) {
+    if (row.kind().equals(StorageQuota.EXPECTATION)) {
       JsonObject options = new JsonObject(row.details());
       boolean hasAny =
           options.containsKey(ProbeSecrets.OPTION) || options.getString("url", "").contains("?");
       return hasAny ? "probe" : "";
-    } else if (row.kind().equals(JobFacts.RUN)) {
+    } else if (row.kind().equals(JobStore.RUN)) {
       return new JsonObject(row.details()).containsKey("log") ? "log" : "";
     }
     // Version 0.2.0 had another kind for ping URLs.

@@ -6,7 +6,7 @@ import io.phial.client.ConnectionStatus;
 import io.phial.client.ConnectionStatusListener;
 import io.phial.client.JobRun;
 import io.phial.client.Phial;
-import io.phial.client.access.AccessProblems;
+import io.phial.client.access.AccessErrorText;
 import io.phial.common.DurationText;
 import io.phial.common.Nanos;
 import io.phial.protocol.ProtocolTimes;
@@ -30,7 +30,8 @@ final class BeatCommand implements Callable<Integer> {
   private static final long POLL_MILLIS = 20;
 
   /** Outlasts the repeats of the goodbye. */
-  private static final long STOP_MILLIS_MAX = ProtocolTimes.STATEMENT_NANOS / Nanos.MILLI + 5_000;
+  private static final long STOP_MILLIS_MAX =
+      ProtocolTimes.DURABLE_REPORT_NANOS / Nanos.MILLI + 5_000;
 
   private static final Duration SLACK = Duration.ofSeconds(10);
 
@@ -105,7 +106,9 @@ final class BeatCommand implements Callable<Integer> {
       boolean isDone = await(client, every);
       ConnectionStatus status = client.status();
       output.print(
-          Fields.empty().with("beats", status.beats()).with("acknowledged", status.acknowledged()),
+          JsonFields.empty()
+              .with("beats", status.beats())
+              .with("acknowledged", status.acknowledged()),
           terminal -> "beats " + status.beats() + " acknowledged " + status.acknowledged() + "\n");
       return client.left("") && isDone ? Main.OK : Main.FAILED;
     } finally {
@@ -146,7 +149,7 @@ final class BeatCommand implements Callable<Integer> {
       builder.transport(Transport.TCP);
     }
     // Cron mails all output, so a single report prints only failures.
-    builder.listener(isSingle ? new ConnectionStatusListener() {} : new Notes());
+    builder.listener(isSingle ? new ConnectionStatusListener() {} : new StatusPrinter());
     return options.start(builder.interval(every), Phial.Builder::connect);
   }
 
@@ -168,7 +171,7 @@ final class BeatCommand implements Callable<Integer> {
   }
 
   /** Prints connection status changes to stderr. */
-  private final class Notes implements ConnectionStatusListener {
+  private final class StatusPrinter implements ConnectionStatusListener {
     private final PrintWriter err = spec.commandLine().getErr();
     private String last = "";
 
@@ -193,7 +196,7 @@ final class BeatCommand implements Callable<Integer> {
       }
       if (client.status().registered()) {
         note(node + " left " + unacknowledged + " beats unanswered");
-      } else if (!AccessProblems.isRefusal(client.status().problem())) {
+      } else if (!AccessErrorText.isRefusal(client.status().problem())) {
         note(ClientOptions.problem(client.status()));
       }
     }
@@ -205,7 +208,8 @@ final class BeatCommand implements Callable<Integer> {
 
     @Override
     public void onRefused(Endpoint node, String reason, Duration retryAfter) {
-      note(node + " refused: " + Terminal.escape(AccessProblems.withAdvice(reason)) + "; retrying");
+      note(
+          node + " refused: " + Terminal.escape(AccessErrorText.withAdvice(reason)) + "; retrying");
     }
   }
 }

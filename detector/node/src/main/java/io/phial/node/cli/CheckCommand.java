@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
       "6:UNKNOWN, or the id does not exist, or too few members in an incomplete count"
     })
 final class CheckCommand extends QueryCommand {
-  @Mixin private SubjectOptions wanted = new SubjectOptions();
+  @Mixin private ClientOrNodeOptions wanted = new ClientOrNodeOptions();
 
   @Option(
       names = {"-q", "--quiet"},
@@ -44,14 +44,14 @@ final class CheckCommand extends QueryCommand {
       return checkGroup(min);
     }
     if (!wanted.hasKind()) {
-      for (Fields row : ExpectCommand.read(api).objects("expectations")) {
+      for (JsonFields row : ExpectCommand.read(api).objects("expectations")) {
         if (row.number("min") > 0 && row.text("id").equals(Expectation.groupOf(wanted.id()))) {
           return row.has("management") ? checkManaged(row) : checkGroup((int) row.number("min"));
         }
       }
     }
-    Optional<Subject> subject = wanted.find(api);
-    Fields summary = subject.map(Subject::summary).orElseGet(wanted::missing);
+    Optional<ClientOrNode> subject = wanted.find(api);
+    JsonFields summary = subject.map(ClientOrNode::summary).orElseGet(wanted::missing);
     if (!isQuiet) {
       output.print(
           summary,
@@ -71,7 +71,7 @@ final class CheckCommand extends QueryCommand {
   }
 
   /** Its members may send no beats, and its controller may know of a fault. */
-  private int checkManaged(Fields row) {
+  private int checkManaged(JsonFields row) {
     String fault = row.object("management").text("fault");
     String count = " has " + row.text("live") + " live and needs " + row.text("min");
     if (!isQuiet) {
@@ -92,7 +92,7 @@ final class CheckCommand extends QueryCommand {
     // An unset variable in a script must not count the whole cluster.
     require(
         !wanted.id().isEmpty() && !wanted.hasKind(), "--min needs a group as ID, and no --kind");
-    Fields answer = api.groups(Expectation.groupOf(wanted.id()), 0);
+    JsonFields answer = api.groups(Expectation.groupOf(wanted.id()), 0);
     long live = (long) answer.object("total").number("live");
     boolean isPartial = answer.is("partial");
     if (!isQuiet) {

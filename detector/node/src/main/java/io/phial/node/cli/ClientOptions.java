@@ -3,7 +3,7 @@ package io.phial.node.cli;
 import io.phial.Endpoint;
 import io.phial.client.ConnectionStatus;
 import io.phial.client.Phial;
-import io.phial.client.access.AccessProblems;
+import io.phial.client.access.AccessErrorText;
 import io.phial.client.access.NodeList;
 import io.phial.common.AddressCharacterException;
 import io.phial.node.config.Durations;
@@ -102,6 +102,6 @@ final class ClientOptions {
   static String problem(ConnectionStatus status) {
     String problem =
         status.problem().isEmpty() ? "no answer from " + status.node() : status.problem();
-    return Terminal.escape(AccessProblems.withAdvice(problem));
+    return Terminal.escape(AccessErrorText.withAdvice(problem));
   }
 }

@@ -49,17 +49,17 @@ final class ClientsCommand extends QueryCommand {
     require(
         limit >= 1 && limit <= LIMIT_MAX, "--limit must be 1 to " + LIMIT_MAX + ", was " + limit);
     require(id.isEmpty() || prefix.isEmpty(), "give either ID or --prefix, not both");
-    Fields answer = id.matches("|.*[/*]") || verdict != null ? list() : clientOrGroup();
+    JsonFields answer = id.matches("|.*[/*]") || verdict != null ? list() : clientOrGroup();
     boolean isList = answer.has("clients");
     output.print(answer, terminal -> isList ? table(answer, terminal) : details(answer, terminal));
     return Main.OK;
   }
 
-  private Fields clientOrGroup() throws IOException {
+  private JsonFields clientOrGroup() throws IOException {
     try {
       return api.client(id);
     } catch (ApiOptions.NotFoundException e) {
-      Fields group = list();
+      JsonFields group = list();
       if (group.list("clients").isEmpty()) {
         throw new IOException(e.getMessage() + "; 'phial groups' shows what you may read", e);
       }
@@ -68,11 +68,11 @@ final class ClientsCommand extends QueryCommand {
   }
 
   /** Fetches pages until the limit or the end of the list. */
-  private Fields list() throws IOException {
-    Fields first = page("", limit);
+  private JsonFields list() throws IOException {
+    JsonFields first = page("", limit);
     List<Object> rows = new ArrayList<>(first.list("clients"));
     boolean isPartial = first.is("partial");
-    Fields last = first;
+    JsonFields last = first;
     while (rows.size() < limit && last.list("clients").size() == ClientsQuery.LIMIT_MAX) {
       String after = last.objects("clients").get(ClientsQuery.LIMIT_MAX - 1).text("id");
       last = page(after, limit - rows.size());
@@ -82,7 +82,7 @@ final class ClientsCommand extends QueryCommand {
     return first.with("partial", isPartial).with("clients", rows);
   }
 
-  private Fields page(String after, int wanted) throws IOException {
+  private JsonFields page(String after, int wanted) throws IOException {
     String path =
         "/v1/clients?limit="
             + Math.min(wanted, ClientsQuery.LIMIT_MAX)
@@ -94,7 +94,7 @@ final class ClientsCommand extends QueryCommand {
     return api.list(path, "clients");
   }
 
-  private static String table(Fields answer, Terminal terminal) {
+  private static String table(JsonFields answer, Terminal terminal) {
     TextTable table =
         new TextTable(
                 "ID",
@@ -110,7 +110,7 @@ final class ClientsCommand extends QueryCommand {
                 "REASON")
             .optional("BEATS", "VIA", "INTERVAL", "PHI", "HOME", "ZONE", "SILENCE", "MACHINE")
             .omitIfEmpty("MACHINE", "ZONE");
-    for (Fields client : answer.objects("clients")) {
+    for (JsonFields client : answer.objects("clients")) {
       table.row(
           client.text("id"),
           client.text("verdict"),
@@ -135,13 +135,13 @@ final class ClientsCommand extends QueryCommand {
             answer.is("partial") ? "; the list may be incomplete" : "");
   }
 
-  static String protocol(Fields client) {
+  static String protocol(JsonFields client) {
     // A client that is only expected has used no transport yet.
     String transport = client.number("beats") > 0 ? client.text("transport") : "";
     return (client.has("protocol") ? client.text("protocol") : transport).toUpperCase(Locale.ROOT);
   }
 
-  private static String details(Fields client, Terminal terminal) {
+  private static String details(JsonFields client, Terminal terminal) {
     TextTable table = new TextTable("WHAT", "VALUE");
     for (Object key : client.values().keySet()) {
       String name = key.toString();
@@ -155,9 +155,9 @@ final class ClientsCommand extends QueryCommand {
   }
 
   /** Returns a blank line and the client's last verdicts, or nothing if there are none. */
-  static String history(Fields client, Terminal terminal) {
+  static String history(JsonFields client, Terminal terminal) {
     TextTable table = new TextTable("TIME", "VERDICT", "EVIDENCE", "REASON").optional("EVIDENCE");
-    for (Fields past : client.objects("history")) {
+    for (JsonFields past : client.objects("history")) {
       table.row(
           past.time("at").toString(),
           past.text("verdict"),

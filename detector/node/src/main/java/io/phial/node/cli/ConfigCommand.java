@@ -43,10 +43,11 @@ final class ConfigCommand implements Callable<Integer> {
     return table;
   }
 
-  private static Fields data(ConfigLoader.Loaded loaded) {
-    Fields all = Fields.empty();
+  private static JsonFields data(ConfigLoader.Loaded loaded) {
+    JsonFields all = JsonFields.empty();
     for (EffectiveSetting setting : loaded.settings()) {
-      Fields entry = Fields.empty().with("value", setting.value()).with("source", setting.source());
+      JsonFields entry =
+          JsonFields.empty().with("value", setting.value()).with("source", setting.source());
       all = all.with(setting.name(), entry.values());
     }
     return all;

@@ -1,6 +1,6 @@
 package io.phial.node.cli;
 
-import io.phial.client.access.AccessProblems;
+import io.phial.client.access.AccessErrorText;
 import io.phial.client.access.Credentials;
 import io.phial.common.Secret;
 import java.util.Map;
@@ -44,7 +44,7 @@ final class CredentialOptions {
                         command
                             .getErr()
                             .println(
-                                "warning: " + Terminal.escape(AccessProblems.withAdvice(text))))
+                                "warning: " + Terminal.escape(AccessErrorText.withAdvice(text))))
                 .withSettings(token, tokenFile, caFile);
       } catch (IllegalArgumentException e) {
         String ofToken = tokenFile.isEmpty() ? "PHIAL_TOKEN: " : "--token-file: ";

@@ -1,7 +1,7 @@
 package io.phial.node.cli;
 
 import io.phial.node.events.EventJournal;
-import io.phial.node.events.EventLine;
+import io.phial.node.events.EventJson;
 import java.io.PrintWriter;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
@@ -56,7 +56,7 @@ final class EventPrinter implements AutoCloseable {
       long missed = page.missed();
       for (EventJournal.Item item : page.items()) {
         // Programs parse these lines, so use the same line ending on every platform.
-        out.print(EventLine.encode(item.event()) + '\n');
+        out.print(EventJson.encode(item.event()) + '\n');
       }
       if (missed > 0) {
         LOG.warn("{} events were not printed: stdout is too slow", missed);

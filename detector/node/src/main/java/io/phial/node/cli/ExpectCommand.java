@@ -144,10 +144,10 @@ final class ExpectCommand extends QueryCommand {
     require(min == null || (min >= 1 && !id.isEmpty()), "--min needs an ID and must be 1 or more");
     require(!id.isEmpty() || query().isEmpty(), "a job or a probe needs an ID");
     if (id.isEmpty()) {
-      Fields answer = api.list(PATH, "expectations");
+      JsonFields answer = api.list(PATH, "expectations");
       output.print(answer, terminal -> table(answer, terminal));
     } else {
-      Fields answer = api.call("PUT", PATH + "/" + NodeApi.encoded(id) + query(), secrets());
+      JsonFields answer = api.call("PUT", PATH + "/" + NodeApi.encoded(id) + query(), secrets());
       output.print(answer, terminal -> confirmation(answer));
     }
     return Main.OK;
@@ -191,7 +191,7 @@ final class ExpectCommand extends QueryCommand {
     return query.replaceFirst("&", "?");
   }
 
-  private String confirmation(Fields answer) {
+  private String confirmation(JsonFields answer) {
     String name = Terminal.escape(answer.text("id"));
     if (answer.has("probe")) {
       return "Probing "
@@ -224,8 +224,8 @@ final class ExpectCommand extends QueryCommand {
         + "\n";
   }
 
-  private static String firstResult(Fields answer) {
-    Fields result = answer.object("firstResult");
+  private static String firstResult(JsonFields answer) {
+    JsonFields result = answer.object("firstResult");
     String cause = Terminal.escape(result.text("cause"));
     return switch (result.text("outcome")) {
       case "" -> "`phial explain " + Terminal.escape(answer.text("id")) + "` shows its results.\n";
@@ -235,15 +235,15 @@ final class ExpectCommand extends QueryCommand {
     };
   }
 
-  private static String schedule(Fields row) {
+  private static String schedule(JsonFields row) {
     return row.object(row.has("probe") ? "probe" : "schedule").values().entrySet().stream()
         .map(option -> option.getKey() + " " + option.getValue())
         .collect(Collectors.joining(", "));
   }
 
-  private static String table(Fields answer, Terminal terminal) {
+  private static String table(JsonFields answer, Terminal terminal) {
     TextTable table = new TextTable("ID", "KIND", "LIVE", "MIN", "MET", "SOURCE", "SCHEDULE");
-    for (Fields row : answer.objects("expectations")) {
+    for (JsonFields row : answer.objects("expectations")) {
       boolean isGroup = row.number("min") > 0;
       table.row(
           row.text("id"),
@@ -259,21 +259,21 @@ final class ExpectCommand extends QueryCommand {
   }
 
   /** Returns the expectations. A node of an older version has none. */
-  static Fields read(ApiOptions api) throws IOException {
+  static JsonFields read(ApiOptions api) throws IOException {
     try {
       return api.call("GET", PATH);
     } catch (ApiOptions.NotFoundException e) {
-      return Fields.empty();
+      return JsonFields.empty();
     }
   }
 
   /** Describes the expectations that are not met, one sentence each. */
   static List<String> problems(ApiOptions api) throws IOException {
-    Fields answer = read(api);
-    List<Fields> unmet =
+    JsonFields answer = read(api);
+    List<JsonFields> unmet =
         answer.objects("expectations").stream().filter(row -> !row.is("met")).toList();
     List<String> problems = new ArrayList<>();
-    for (Fields row : unmet.subList(0, Math.min(unmet.size(), UNMET_SHOWN_MAX))) {
+    for (JsonFields row : unmet.subList(0, Math.min(unmet.size(), UNMET_SHOWN_MAX))) {
       String fault = row.object("management").text("fault");
       problems.add(
           !fault.isEmpty()

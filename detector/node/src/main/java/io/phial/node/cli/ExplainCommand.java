@@ -13,11 +13,11 @@ import picocli.CommandLine.Mixin;
 final class ExplainCommand extends QueryCommand {
   private static final int LABEL_WIDTH = 10;
 
-  @Mixin private SubjectOptions wanted = new SubjectOptions();
+  @Mixin private ClientOrNodeOptions wanted = new ClientOrNodeOptions();
 
   @Override
   public Integer call() throws IOException {
-    Subject subject =
+    ClientOrNode subject =
         wanted.find(api).orElseThrow(() -> new IOException(wanted.missing().text("reason")));
     Map<String, String> paragraphs = Explanation.of(subject);
     output.print(
@@ -26,7 +26,8 @@ final class ExplainCommand extends QueryCommand {
     return Main.OK;
   }
 
-  private static String text(Subject subject, Map<String, String> paragraphs, Terminal terminal) {
+  private static String text(
+      ClientOrNode subject, Map<String, String> paragraphs, Terminal terminal) {
     StringBuilder text = new StringBuilder(subject.headline(terminal)).append(".\n\n");
     paragraphs.forEach(
         (topic, sentences) ->

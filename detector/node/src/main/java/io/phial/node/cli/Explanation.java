@@ -8,7 +8,7 @@ final class Explanation {
   private Explanation() {}
 
   /** Returns paragraphs by topic, in reading order. */
-  static Map<String, String> of(Subject subject) {
+  static Map<String, String> of(ClientOrNode subject) {
     Map<String, String> paragraphs = new LinkedHashMap<>();
     String reason = subject.row().text("reason");
     paragraphs.put(
@@ -17,7 +17,7 @@ final class Explanation {
             + (reason.contains("phi ")
                 ? " Phi measures suspicion: at 3, one healthy beat in 1,000 is this late."
                 : ""));
-    if (subject.kind() == Subject.Kind.node) {
+    if (subject.kind() == ClientOrNode.Kind.node) {
       addNode(paragraphs, subject.row(), subject.cluster());
     } else if (subject.row().text("protocol").equals("probe")) {
       addProbe(paragraphs, subject.row());
@@ -27,13 +27,13 @@ final class Explanation {
     return paragraphs;
   }
 
-  private static void addClient(Map<String, String> paragraphs, Fields client) {
+  private static void addClient(Map<String, String> paragraphs, JsonFields client) {
     paragraphs.put("next", nextForClient(client));
     if (client.has("deadlineMs")) {
       paragraphs.put("deadline", deadline(client));
     }
     if (client.has("blind")) {
-      Fields blind = client.object("blind");
+      JsonFields blind = client.object("blind");
       paragraphs.put(
           "blind",
           "DEAD comes %s later, because %s.".formatted(blind.duration("ms"), blind.text("reason")));
@@ -71,7 +71,7 @@ final class Explanation {
     }
   }
 
-  private static void addProbe(Map<String, String> paragraphs, Fields client) {
+  private static void addProbe(Map<String, String> paragraphs, JsonFields client) {
     paragraphs.put(
         "next",
         switch (client.text("verdict")) {
@@ -85,11 +85,11 @@ final class Explanation {
             .formatted(client.text("home"), client.duration("intervalMs")));
   }
 
-  private static boolean isJob(Fields client) {
+  private static boolean isJob(JsonFields client) {
     return client.text("kind").equals("job");
   }
 
-  private static String deadline(Fields client) {
+  private static String deadline(JsonFields client) {
     String deadline = client.duration("deadlineMs");
     String grace = client.duration("graceMs");
     if (isJob(client)) {
@@ -101,7 +101,7 @@ final class Explanation {
         : deadline + " of silence, by its own history.";
   }
 
-  private static String nextForClient(Fields client) {
+  private static String nextForClient(JsonFields client) {
     String verdict = client.text("verdict");
     if (verdict.equals("DEAD") && isJob(client)) {
       return "It becomes ALIVE when a run succeeds. It stays listed until then, or until `phial forget`.";
@@ -125,7 +125,7 @@ final class Explanation {
         + (client.has("blind") ? ", or later if the blind time goes on." : ".");
   }
 
-  private static void addNode(Map<String, String> paragraphs, Fields node, Fields cluster) {
+  private static void addNode(Map<String, String> paragraphs, JsonFields node, JsonFields cluster) {
     if (node.text("reason").equals("this node")) {
       paragraphs.put("why", "It is the node that answered.");
     }
@@ -140,7 +140,7 @@ final class Explanation {
             problem -> warn(paragraphs, "node " + cluster.text("self") + " reports: " + problem));
   }
 
-  private static String contact(Fields node, String self) {
+  private static String contact(JsonFields node, String self) {
     if (node.text("id").equals(self)) {
       return "This is the node's own view. Use --node to ask another node about it.";
     }

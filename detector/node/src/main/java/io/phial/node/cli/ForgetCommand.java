@@ -28,7 +28,7 @@ final class ForgetCommand extends QueryCommand {
   @Override
   public Integer call() throws IOException {
     if (isAll) {
-      Fields freed = api.call("DELETE", "/v1/admin/prefixes/" + NodeApi.encoded(id));
+      JsonFields freed = api.call("DELETE", "/v1/admin/prefixes/" + NodeApi.encoded(id));
       output.print(
           freed,
           terminal ->
@@ -36,7 +36,7 @@ final class ForgetCommand extends QueryCommand {
                   .formatted(Terminal.escape(id), freed.text("removed")));
       return Main.OK;
     }
-    Fields answer = api.call("DELETE", ExpectCommand.PATH + "/" + NodeApi.encoded(id));
+    JsonFields answer = api.call("DELETE", ExpectCommand.PATH + "/" + NodeApi.encoded(id));
     String name = Terminal.escape(id);
     if (answer.is("gone")) {
       output.print(

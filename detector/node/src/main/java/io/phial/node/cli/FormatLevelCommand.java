@@ -17,7 +17,7 @@ final class FormatLevelCommand extends QueryCommand {
 
   @Override
   public Integer call() throws IOException {
-    Fields answer =
+    JsonFields answer =
         level == null
             ? api.list("/v1/nodes", "nodes")
             : api.call("PUT", "/v1/admin/format-level?level=" + level);
@@ -25,10 +25,10 @@ final class FormatLevelCommand extends QueryCommand {
     return Main.OK;
   }
 
-  private static String text(Fields answer, Terminal terminal) {
+  private static String text(JsonFields answer, Terminal terminal) {
     TextTable table = new TextTable("ID", "STATE", "LOWEST", "HIGHEST");
-    for (Fields node : answer.objects("nodes")) {
-      Fields formats = node.object("formats");
+    for (JsonFields node : answer.objects("nodes")) {
+      JsonFields formats = node.object("formats");
       table.row(
           node.text("id"), node.text("state"), formats.text("lowest"), formats.text("highest"));
     }

@@ -1,6 +1,6 @@
 package io.phial.node.cli;
 
-import io.phial.node.api.GroupsAnswer;
+import io.phial.node.api.GroupsResponse;
 import java.io.IOException;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -21,25 +21,25 @@ final class GroupsCommand extends QueryCommand {
 
   @Override
   public Integer call() throws IOException {
-    Fields answer = api.groups(prefix, GroupsAnswer.LIMIT_MAX);
+    JsonFields answer = api.groups(prefix, GroupsResponse.LIMIT_MAX);
     output.print(answer, terminal -> table(answer, terminal));
     return Main.OK;
   }
 
-  private static String table(Fields answer, Terminal terminal) {
+  private static String table(JsonFields answer, Terminal terminal) {
     TextTable table = new TextTable(TITLES);
-    for (Fields group : answer.objects("groups")) {
+    for (JsonFields group : answer.objects("groups")) {
       table.row(cells(group.text("id") + (group.is("leaf") ? "" : "/"), group));
     }
-    if (answer.list("groups").size() == GroupsAnswer.LIMIT_MAX) {
+    if (answer.list("groups").size() == GroupsResponse.LIMIT_MAX) {
       table.row(cells("(others)", answer.object("rest")));
     }
     table.row(cells("(total)", answer.object("total")));
     return table.render(terminal) + (answer.is("partial") ? "The counts may be incomplete.\n" : "");
   }
 
-  private static String[] cells(String name, Fields group) {
-    Fields all = group.object("clients").with("GROUP", name).with("LIVE", group.text("live"));
+  private static String[] cells(String name, JsonFields group) {
+    JsonFields all = group.object("clients").with("GROUP", name).with("LIVE", group.text("live"));
     return Stream.of(TITLES).map(all::text).toArray(String[]::new);
   }
 }

@@ -93,11 +93,12 @@ final class HistoryCommand extends QueryCommand {
             + parameter("from", millis("--from", from))
             + parameter("to", millis("--to", to));
     if (isAvailability) {
-      Fields answer = api.list("/v1/availability?parts=0" + query + parameter("min", min), "gaps");
+      JsonFields answer =
+          api.list("/v1/availability?parts=0" + query + parameter("min", min), "gaps");
       output.print(answer, terminal -> availability(answer, terminal) + warning(answer));
     } else {
       String each = kinds.stream().map(it -> parameter("kind", it)).collect(Collectors.joining());
-      Fields answer = pages(query + each + parameter("author", author));
+      JsonFields answer = pages(query + each + parameter("author", author));
       output.print(answer, terminal -> entries(answer, terminal) + warning(answer));
     }
     return Main.OK;
@@ -127,10 +128,10 @@ final class HistoryCommand extends QueryCommand {
         : LocalDateTime.parse(time).toInstant(ZoneOffset.UTC).toEpochMilli();
   }
 
-  private Fields pages(String query) throws IOException {
+  private JsonFields pages(String query) throws IOException {
     List<Object> entries = new ArrayList<>();
     boolean isPartial = false;
-    Fields page = Fields.empty();
+    JsonFields page = JsonFields.empty();
     do {
       int count = Math.min(PAGE_MAX, limit - entries.size());
       String after = parameter("after", page.text("next"));
@@ -141,20 +142,20 @@ final class HistoryCommand extends QueryCommand {
     return page.with("partial", isPartial).with("entries", entries);
   }
 
-  private static String warning(Fields answer) {
+  private static String warning(JsonFields answer) {
     return answer.is("partial") ? "This node may lack some of the history.\n" : "";
   }
 
   /** Oldest first, so that the newest is next to the prompt. */
-  private String entries(Fields answer, Terminal terminal) {
+  private String entries(JsonFields answer, Terminal terminal) {
     TextTable table =
         new TextTable("TIME", "KIND", "SUBJECT", "STATE", "DURATION", "EXIT", "BY", "REASON")
             .omitIfEmpty("DURATION", "EXIT", "BY")
             .optional("BY", "EXIT", "KIND", "DURATION");
     StringBuilder logs = new StringBuilder();
-    List<Fields> entries = answer.objects("entries");
+    List<JsonFields> entries = answer.objects("entries");
     for (int i = entries.size() - 1; i >= 0; i--) {
-      Fields entry = entries.get(i);
+      JsonFields entry = entries.get(i);
       table.row(
           time(entry, "at"),
           entry.text("kind"),
@@ -190,28 +191,28 @@ final class HistoryCommand extends QueryCommand {
     return (entries.isEmpty() ? "Nothing was found.\n" : table.render(terminal)) + logs + older;
   }
 
-  private static boolean isNewAlert(Fields entry) {
+  private static boolean isNewAlert(JsonFields entry) {
     return entry.text("kind").equals("alert") && entry.text("state").equals("open");
   }
 
-  private static String reason(Fields entry) {
+  private static String reason(JsonFields entry) {
     String lastLine = entry.text("log").strip().lines().reduce("", (a, b) -> b);
     return Stream.of(entry.text("receiver"), entry.text("reason"), lastLine)
         .filter(text -> !text.isEmpty())
         .collect(Collectors.joining(": "));
   }
 
-  private String availability(Fields answer, Terminal terminal) {
+  private String availability(JsonFields answer, Terminal terminal) {
     TextTable table =
         new TextTable("ID", "UP", "DOWN", "LEFT", "UNKNOWN", "OUTAGES", "AVAILABILITY");
-    List<Fields> clients = answer.objects("clients");
+    List<JsonFields> clients = answer.objects("clients");
     clients.forEach(client -> table.row(cells(client.text("id"), client)));
     if (clients.size() != 1 || clients.get(0).number("downMs") != answer.number("downMs")) {
       String name = min == null ? "(group" : "(at least " + min;
       table.row(cells(name + " of " + answer.text("clientCount") + ")", answer));
     }
     TextTable gaps = new TextTable("UNKNOWN SINCE", "DURATION", "REASON");
-    for (Fields gap : answer.objects("gaps")) {
+    for (JsonFields gap : answer.objects("gaps")) {
       gaps.row(
           time(gap, "from"),
           length(gap.number("to") - gap.number("from")),
@@ -229,7 +230,7 @@ final class HistoryCommand extends QueryCommand {
   }
 
   /** Rounds down, so that an outage never shows as 100%. */
-  private static String[] cells(String name, Fields shares) {
+  private static String[] cells(String name, JsonFields shares) {
     double percent = Math.floor(shares.number("availability") * 100_000) / 1_000;
     return new String[] {
       name,
@@ -243,7 +244,7 @@ final class HistoryCommand extends QueryCommand {
   }
 
   /** Returns the length of an incident, and how much of it was down if that is not all of it. */
-  static String incidentLength(double millis, Fields alert) {
+  static String incidentLength(double millis, JsonFields alert) {
     String whole = length(Math.max(1, millis));
     String down = length(Math.max(1, alert.number("downMs")));
     String outages = alert.number("outages") > 1 ? " in " + alert.text("outages") + " outages" : "";
@@ -261,7 +262,7 @@ final class HistoryCommand extends QueryCommand {
     return millis <= 0 ? "" : DurationText.rounded(seconds * Nanos.SECOND);
   }
 
-  private static String time(Fields fields, String name) {
+  private static String time(JsonFields fields, String name) {
     Instant time = fields.time(name);
     return time.truncatedTo(ChronoUnit.SECONDS).toString();
   }

@@ -114,7 +114,7 @@ final class KeygenCommand implements Callable<Integer> {
         .anyMatch(spec.commandLine().getParseResult()::hasMatchedOption)) {
       throw misuse("--file, --bits and --key-id are for gossip keys; generate those separately");
     }
-    Fields settings = Fields.empty();
+    JsonFields settings = JsonFields.empty();
     StringBuilder text = new StringBuilder();
     if (tokens != null) {
       String note =
@@ -175,7 +175,7 @@ final class KeygenCommand implements Callable<Integer> {
 
   private void print(String comment, String setting, String value) {
     output.print(
-        Fields.empty().with("gossip", Map.of(setting, value)),
+        JsonFields.empty().with("gossip", Map.of(setting, value)),
         terminal -> yaml(comment, "gossip", setting, value));
   }
 

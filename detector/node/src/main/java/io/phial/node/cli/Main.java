@@ -117,7 +117,7 @@ public final class Main {
     commands.put("history", HistoryCommand::new);
     commands.put("watch", WatchCommand::new);
     commands.put("beat", () -> new BeatCommand(environment, StopSignals.ofProcess()));
-    commands.put("run", () -> new RunCommand(environment, StopSignals.ofProcess()));
+    commands.put("run", () -> new RunJobCommand(environment, StopSignals.ofProcess()));
     commands.put("backup", BackupCommand::new);
     commands.put("restore", RestoreCommand::new);
     commands.put("config", () -> new ConfigCommand(environment));

@@ -11,19 +11,19 @@ final class MembersCommand extends QueryCommand {
 
   @Override
   public Integer call() throws IOException {
-    Fields answer = api.list("/v1/nodes", "nodes");
-    Fields whole = answer.with("problems", problems(answer));
+    JsonFields answer = api.list("/v1/nodes", "nodes");
+    JsonFields whole = answer.with("problems", problems(answer));
     output.print(whole, terminal -> table(whole, terminal));
     return Main.OK;
   }
 
   /** Returns the problems of the answering node, then those of the others with their ids. */
-  private List<Object> problems(Fields answer) {
+  private List<Object> problems(JsonFields answer) {
     List<Object> problems = new ArrayList<>(answer.list("problems"));
     try {
       problems.addAll(ExpectCommand.problems(api));
-      Fields summary = api.list("/v1/summary", "nodes");
-      for (Fields node : summary.objects("nodes")) {
+      JsonFields summary = api.list("/v1/summary", "nodes");
+      for (JsonFields node : summary.objects("nodes")) {
         if (!node.text("id").equals(answer.text("self"))) {
           node.list("problems").forEach(text -> problems.add(node.text("id") + ": " + text));
         }
@@ -45,11 +45,11 @@ final class MembersCommand extends QueryCommand {
     return problems;
   }
 
-  private String table(Fields answer, Terminal terminal) {
+  private String table(JsonFields answer, Terminal terminal) {
     TextTable table =
         new TextTable("ID", "ZONE", "STATE", "PHI", "SILENCE", "RTT", "SLOTS", "GOSSIP", "REASON")
             .optional("GOSSIP", "ZONE", "RTT", "PHI");
-    for (Fields node : answer.objects("nodes")) {
+    for (JsonFields node : answer.objects("nodes")) {
       table.row(
           node.text("id"),
           node.text("zone"),

@@ -49,16 +49,16 @@ final class MuteCommand extends QueryCommand {
         id.isEmpty() ? !isEnd && query.isEmpty() && from == null : !isEnd || query.isEmpty(),
         "give a PREFIX, and then either --end or --for and --reason");
     if (id.isEmpty()) {
-      Fields answer = api.list("/v1/mutes", "mutes");
+      JsonFields answer = api.list("/v1/mutes", "mutes");
       output.print(answer, terminal -> table(answer, terminal));
     } else if (isEnd) {
-      Fields answer = api.call("DELETE", path);
+      JsonFields answer = api.call("DELETE", path);
       if (!answer.is("ended")) {
         throw new IOException("no mute has the prefix " + name + "; 'phial mute' lists them");
       }
       output.print(answer, terminal -> "Ended the mute of " + name + "\n");
     } else {
-      Fields mute = api.call("PUT", path);
+      JsonFields mute = api.call("PUT", path);
       output.print(
           mute,
           terminal ->
@@ -70,7 +70,7 @@ final class MuteCommand extends QueryCommand {
     return Main.OK;
   }
 
-  private static String table(Fields answer, Terminal terminal) {
+  private static String table(JsonFields answer, Terminal terminal) {
     TextTable table = new TextTable("PREFIX", "FROM", "UNTIL", "REASON", "BY").omitIfEmpty("FROM");
     answer
         .objects("mutes")
@@ -86,11 +86,11 @@ final class MuteCommand extends QueryCommand {
         + (answer.is("partial") ? "The list may be out of date.\n" : "");
   }
 
-  private static String until(Fields mute) {
+  private static String until(JsonFields mute) {
     return mute.time("until").truncatedTo(ChronoUnit.SECONDS).toString();
   }
 
-  private static String from(Fields mute) {
+  private static String from(JsonFields mute) {
     return mute.number("from") <= 0 ? "" : mute.time("from").toString();
   }
 

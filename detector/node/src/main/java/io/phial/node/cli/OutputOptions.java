@@ -29,11 +29,11 @@ final class OutputOptions {
   private @Nullable Terminal terminal;
 
   /** Prints the data, or the text for people. */
-  void print(Fields data, Function<Terminal, String> text) {
+  void print(JsonFields data, Function<Terminal, String> text) {
     print(data, text, false);
   }
 
-  private void print(Fields data, Function<Terminal, String> text, boolean isStream) {
+  private void print(JsonFields data, Function<Terminal, String> text, boolean isStream) {
     if (terminal == null) {
       terminal = Terminal.of(Terminal.isAttached(), System.getenv());
     }
@@ -48,7 +48,7 @@ final class OutputOptions {
   }
 
   /** Prints one of many results, as one line of JSON or one YAML document. */
-  void printNext(Fields data, Function<Terminal, String> text) {
+  void printNext(JsonFields data, Function<Terminal, String> text) {
     print(data, text, true);
   }
 
@@ -59,7 +59,7 @@ final class OutputOptions {
 
   /** A separate class, so that other formats do not load SnakeYAML. */
   private static final class YamlWriter {
-    static String write(Fields data, boolean isStream) {
+    static String write(JsonFields data, boolean isStream) {
       DumperOptions options = new DumperOptions();
       options.setDefaultFlowStyle(DumperOptions.FlowStyle.BLOCK);
       options.setNonPrintableStyle(DumperOptions.NonPrintableStyle.ESCAPE);

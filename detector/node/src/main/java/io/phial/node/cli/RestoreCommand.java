@@ -1,9 +1,9 @@
 package io.phial.node.cli;
 
-import io.phial.core.memory.DiskState;
+import io.phial.core.replication.DiskState;
 import io.phial.node.api.BackupFile;
-import io.phial.node.disk.KeptSince;
-import io.phial.node.disk.RestoredDatabase;
+import io.phial.node.database.DatabaseRestore;
+import io.phial.node.database.RetentionWatermarks;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -48,12 +48,12 @@ final class RestoreCommand implements Callable<Integer> {
               from.held(),
               from.expired());
       var origin =
-          new RestoredDatabase.Origin(
+          new DatabaseRestore.Origin(
               from.node(),
               from.takenAt(),
-              new KeptSince(from.keptSince(), from.keptSinceByTenant()),
+              new RetentionWatermarks(from.keptSince(), from.keptSinceByTenant()),
               state);
-      RestoredDatabase.create(directory, origin, backup::next);
+      DatabaseRestore.create(directory, origin, backup::next);
       warnIfPartial(from, spec);
       Instant takenAt = Instant.ofEpochSecond(TimeUnit.MILLISECONDS.toSeconds(from.takenAt()));
       spec.commandLine()

@@ -26,7 +26,7 @@ final class RevokeCommand extends QueryCommand {
   @Override
   public Integer call() throws IOException {
     if (given.isEmpty()) {
-      Fields answer = api.list(PATH, "revocations");
+      JsonFields answer = api.list(PATH, "revocations");
       output.print(answer, terminal -> table(answer, terminal));
       return Main.OK;
     }
@@ -54,9 +54,9 @@ final class RevokeCommand extends QueryCommand {
     return Rights.Credential.idOf(token);
   }
 
-  private static String table(Fields answer, Terminal terminal) {
+  private static String table(JsonFields answer, Terminal terminal) {
     TextTable table = new TextTable("TOKEN", "REVOKED", "BY");
-    for (Fields one : answer.objects("revocations")) {
+    for (JsonFields one : answer.objects("revocations")) {
       table.row(
           one.text("id"),
           one.time("at").truncatedTo(ChronoUnit.SECONDS).toString(),

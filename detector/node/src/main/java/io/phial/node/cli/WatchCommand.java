@@ -105,13 +105,13 @@ final class WatchCommand extends QueryCommand {
 
   private void data(String event, String data) throws IOException {
     if (event.equals("missed")) {
-      String missed = Fields.parse(data).text("missed");
+      String missed = JsonFields.parse(data).text("missed");
       note(
           missed.isEmpty() || !prefixes.isEmpty()
               ? "changes may have been missed: the node cannot resume where the stream ended"
               : missed + " changes were missed: the node no longer has them");
     } else if (event.equals("verdict")) {
-      Fields change = Fields.parse(data);
+      JsonFields change = JsonFields.parse(data);
       if (prefixes.isEmpty() || change.text("kind").equals("client")) {
         output.printNext(change, terminal -> text(change, terminal));
         printed++;
@@ -119,7 +119,7 @@ final class WatchCommand extends QueryCommand {
     }
   }
 
-  private static String text(Fields event, Terminal terminal) {
+  private static String text(JsonFields event, Terminal terminal) {
     return String.format(
         Locale.ROOT,
         "%-24s  %-6s  %s  %s -> %s  phi %s  %s%n",

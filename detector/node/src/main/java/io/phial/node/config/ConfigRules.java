@@ -260,7 +260,7 @@ final class ConfigRules {
             webhookSecret(),
             DerivedLimits.WEBHOOK_TIMEOUT,
             DerivedLimits.WEBHOOK_PAUSE_MAX),
-        DeliverySettings.read(this));
+        AlertSettings.read(this));
   }
 
   /** Resolves {@code auto}: a node without {@code join} runs standalone. */

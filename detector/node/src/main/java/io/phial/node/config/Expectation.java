@@ -37,8 +37,8 @@ public record Expectation(
     @Nullable ProbeTarget probe,
     String secretHash,
     boolean isPostOnly,
-    Notes notes,
-    @Nullable Management management) {
+    AlertAnnotations notes,
+    @Nullable ControllerStatus management) {
 
   /** The most expectations in the settings. */
   public static final int COUNT_MAX = 1_000;
@@ -93,7 +93,7 @@ public record Expectation(
 
   /** Expects a client or a group without a schedule. */
   public Expectation(String id, int min) {
-    this(id, min, null, null, "", false, Notes.NONE, null);
+    this(id, min, null, null, "", false, AlertAnnotations.NONE, null);
   }
 
   /** Reads the {@link #options}, and ignores others. */
@@ -122,8 +122,9 @@ public record Expectation(
         isProbe ? ProbeTarget.of(options) : null,
         "",
         ValueTypes.truth().parse(options.getOrDefault("post-only", "false")),
-        new Notes(options.getOrDefault("description", ""), options.getOrDefault("runbook", "")),
-        Management.of(options));
+        new AlertAnnotations(
+            options.getOrDefault("description", ""), options.getOrDefault("runbook", "")),
+        ControllerStatus.of(options));
   }
 
   static Duration duration(String name, Map<String, String> options, Duration ifAbsent) {
@@ -146,7 +147,7 @@ public record Expectation(
    * could have them sent anywhere. A controller gives all options each time.
    */
   public Map<String, String> keptIn(Map<String, String> change) {
-    if (change.containsKey(Management.OPTION)) {
+    if (change.containsKey(ControllerStatus.OPTION)) {
       return change;
     } else if (management != null) {
       Map<String, String> all = options();

@@ -28,7 +28,7 @@ public record NodeConfig(
     Clients clients,
     Log log,
     Webhooks webhooks,
-    DeliverySettings delivery) {
+    AlertSettings delivery) {
 
   /** Returns the value of a setting as it was given, or its default. */
   @SuppressWarnings("unchecked") // The setting's own ValueType parsed the value.

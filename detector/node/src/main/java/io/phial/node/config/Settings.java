@@ -350,7 +350,7 @@ public final class Settings {
                   + DurationText.exact(AlertTable.FIRST_STEADY_MILLIS * Nanos.MILLI)
                   + " of health. If its subject fails again before that, or within this time afterwards, "
                   + "it must stay healthy for this long. A longer time turns repeated crashes into one alert, but reports their end later.");
-  static final Setting<List<Receiver>> ALERTS_RECEIVERS =
+  static final Setting<List<AlertReceiver>> ALERTS_RECEIVERS =
       option("alerts.receivers", ValueTypes.receivers(), "")
           .alias("--alert-to")
           .help(
@@ -363,7 +363,7 @@ public final class Settings {
   static final Setting<Duration> ALERTS_REMIND =
       option("alerts.remind", ValueTypes.duration("0s", "31d"), "4h")
           .help("Time until a chat is reminded of open alerts, 0s for never.");
-  static final Setting<List<Receiver>> ALERTS_WATCHDOG_URL =
+  static final Setting<List<AlertReceiver>> ALERTS_WATCHDOG_URL =
       option("alerts.watchdog-url", ValueTypes.watchdog(), "")
           .help(
               "URL that gets a POST every minute while the cluster can judge clients and deliver"

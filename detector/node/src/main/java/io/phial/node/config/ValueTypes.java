@@ -266,20 +266,20 @@ final class ValueTypes {
         text -> text.isEmpty() || (Url.parse(text).isHttp() && !text.matches(".*[?#].*")));
   }
 
-  static ValueType<List<Receiver>> receivers() {
+  static ValueType<List<AlertReceiver>> receivers() {
     return list(
-            Receiver.COUNT_MAX,
+            AlertReceiver.COUNT_MAX,
             "of [name] URL [format=slack, text or alertmanager] [prefix=shop/] [header=Name:value]"
                 + " [user=U password=P], separated by commas",
-            text -> Receiver.parseAll(text, Receiver.COUNT_MAX),
+            text -> AlertReceiver.parseAll(text, AlertReceiver.COUNT_MAX),
             all -> true)
         .withSecrets();
   }
 
-  static ValueType<List<Receiver>> watchdog() {
+  static ValueType<List<AlertReceiver>> watchdog() {
     return new ValueType<>(
         "an http or https address, with an optional header=Name:value",
-        text -> Receiver.parseAll(text.isEmpty() ? "" : "watchdog " + text, 1),
+        text -> AlertReceiver.parseAll(text.isEmpty() ? "" : "watchdog " + text, 1),
         true);
   }
 

@@ -56,9 +56,9 @@ public final class EventJournal {
    * @param addedClock when it reached this node
    * @param completeClock its reader has seen all that any node had by then
    */
-  private record Kept(
+  private record Entry(
       VerdictEvent event, long clock, long addedClock, long completeClock, boolean late) {
-    Kept(Stamped stamped, long addedClock, long completeClock, boolean late) {
+    Entry(Stamped stamped, long addedClock, long completeClock, boolean late) {
       this(stamped.event, stamped.clock, addedClock, completeClock, late);
     }
   }
@@ -98,7 +98,7 @@ public final class EventJournal {
    */
   public record Page(long missed, List<Item> items, long next) {}
 
-  private final @Nullable Kept[] ring;
+  private final @Nullable Entry[] ring;
   private final String life = Long.toString(ThreadLocalRandom.current().nextLong() >>> 16, RADIX);
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
@@ -109,7 +109,7 @@ public final class EventJournal {
   private final Map<String, String> nodes = new LruMap<>(NODES_MAX);
 
   /** The newest event in the ring about each client. */
-  private final Map<String, Kept> newest = new HashMap<>();
+  private final Map<String, Entry> newest = new HashMap<>();
 
   private long oldest = FIRST;
   private long position = FIRST;
@@ -130,7 +130,7 @@ public final class EventJournal {
     if (capacity < 1) {
       throw new IllegalArgumentException("capacity must be at least 1, was " + capacity);
     }
-    this.ring = new Kept[capacity];
+    this.ring = new Entry[capacity];
   }
 
   /** Returns how many events are kept. */
@@ -145,7 +145,7 @@ public final class EventJournal {
       List<Stamped> shown = past.stream().filter(one -> !repeats(one.event)).toList();
       oldest = FIRST - shown.size();
       position = oldest;
-      shown.forEach(one -> keep(new Kept(one, one.clock, completeClock, false)));
+      shown.forEach(one -> keep(new Entry(one, one.clock, completeClock, false)));
       loaded = true;
       early.removeAll(new HashSet<>(past));
       addAll(List.copyOf(early), nowClock);
@@ -173,18 +173,18 @@ public final class EventJournal {
     Map<String, Stamped> overtaking = new LinkedHashMap<>();
     for (Stamped next : events) {
       VerdictEvent event = next.event;
-      Kept known = event.kind() == VerdictEvent.Kind.CLIENT ? newest.get(event.id()) : null;
+      Entry known = event.kind() == VerdictEvent.Kind.CLIENT ? newest.get(event.id()) : null;
       if (known == null || known.clock < next.clock) {
         overtaking.remove(event.id());
         if (!repeats(event)) {
-          keep(new Kept(next, nowClock, completeClock, false));
+          keep(new Entry(next, nowClock, completeClock, false));
         }
       } else if (!known.event.to().equals(event.to())) {
         overtaking.put(event.id(), new Stamped(known.event, known.clock));
-        keep(new Kept(next, nowClock, completeClock, true));
+        keep(new Entry(next, nowClock, completeClock, true));
       }
     }
-    overtaking.values().forEach(last -> keep(new Kept(last, nowClock, completeClock, false)));
+    overtaking.values().forEach(last -> keep(new Entry(last, nowClock, completeClock, false)));
   }
 
   /** A node that starts sees the other nodes in states that the history has already. */
@@ -193,9 +193,9 @@ public final class EventJournal {
         && event.to().equals(nodes.put(event.id(), event.to()));
   }
 
-  private void keep(Kept kept) {
+  private void keep(Entry kept) {
     if (position - oldest == ring.length) {
-      Kept gone = kept(oldest++);
+      Entry gone = kept(oldest++);
       newest.remove(gone.event.id(), gone);
       overwrittenClock = Math.max(overwrittenClock, gone.addedClock - 1);
       overwritten++;
@@ -226,7 +226,7 @@ public final class EventJournal {
 
   /** Returns the newest event about a client, or null. */
   synchronized @Nullable VerdictEvent newestAbout(String id) {
-    Kept kept = newest.get(id);
+    Entry kept = newest.get(id);
     return kept == null ? null : kept.event;
   }
 
@@ -330,7 +330,7 @@ public final class EventJournal {
     long missed = at - begin;
     List<Item> items = new ArrayList<>();
     for (; at < position && items.size() < max; at++) {
-      Kept kept = kept(at);
+      Entry kept = kept(at);
       items.add(new Item(id(kept.completeClock, at), kept.event, kept.late));
     }
     return new Page(missed, items, at);
@@ -342,7 +342,7 @@ public final class EventJournal {
     return () -> listeners.remove(listener);
   }
 
-  private Kept kept(long at) {
+  private Entry kept(long at) {
     return Objects.requireNonNull(ring[index(at)]);
   }
 

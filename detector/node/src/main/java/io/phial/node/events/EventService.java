@@ -3,21 +3,21 @@ package io.phial.node.events;
 import static io.phial.common.Nanos.MILLI;
 
 import io.phial.Verdict;
-import io.phial.core.health.ClientHealth;
-import io.phial.core.memory.Lane;
-import io.phial.core.memory.Row;
+import io.phial.core.health.HealthEvaluator;
 import io.phial.core.owner.Owner;
 import io.phial.core.placement.Slots;
-import io.phial.core.saved.Evidence;
-import io.phial.core.saved.PastVerdict;
+import io.phial.core.record.Evidence;
+import io.phial.core.record.LastVerdict;
+import io.phial.core.replication.ReplicationLane;
+import io.phial.core.replication.Row;
 import io.phial.core.shard.ClientSnapshot;
 import io.phial.core.shard.Shard;
 import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.node.events.EventJournal.Stamped;
-import io.phial.node.memory.JobFacts;
-import io.phial.node.memory.Memory;
+import io.phial.node.replication.JobStore;
+import io.phial.node.replication.ReplicatedStore;
 import io.phial.node.view.SlotOwners;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -55,14 +55,14 @@ public final class EventService {
     /** Work for a shard's thread. */
     interface Task {
       /** Does it. */
-      void run(Owner owner, ClientHealth health, long nowNanos);
+      void run(Owner owner, HealthEvaluator health, long nowNanos);
     }
 
     /** Runs a task on the thread of a client's shard, or returns false if that is overloaded. */
     boolean offer(String id, Task task);
   }
 
-  private final Memory memory;
+  private final ReplicatedStore replicatedStore;
   private final Supplier<GossipLoop.Snapshot> gossip;
   private final SlotOwners slots;
   private final EventJournal journal;
@@ -83,14 +83,17 @@ public final class EventService {
    * @param capacity of the journal
    */
   public EventService(
-      Memory memory, Supplier<GossipLoop.Snapshot> gossip, SlotOwners slots, int capacity) {
-    this.memory = memory;
+      ReplicatedStore replicatedStore,
+      Supplier<GossipLoop.Snapshot> gossip,
+      SlotOwners slots,
+      int capacity) {
+    this.replicatedStore = replicatedStore;
     this.gossip = gossip;
     this.slots = slots;
-    life = memory.epochMillis();
+    life = replicatedStore.epochMillis();
     journal = new EventJournal(capacity);
-    memory.listen(this::onRows);
-    slots.rejoinsWhile(memory::isRejoining);
+    replicatedStore.listen(this::onRows);
+    slots.rejoinsWhile(replicatedStore::isRejoining);
   }
 
   /** Returns the latest events of the cluster. */
@@ -100,31 +103,35 @@ public final class EventService {
 
   /** Loads the journal and starts its timers. Call it once the memory has started. */
   public void start(Owners owners) {
-    long startClock = memory.clock();
-    long endNanos = memory.loop().nowNanos() + LOAD_MILLIS_MAX * MILLI;
-    memory.loop().later(0, () -> loadOnceComplete(startClock, endNanos));
-    memory.loop().every(TICK_MILLIS, () -> tick(owners));
+    long startClock = replicatedStore.clock();
+    long endNanos = replicatedStore.loop().nowNanos() + LOAD_MILLIS_MAX * MILLI;
+    replicatedStore.loop().later(0, () -> loadOnceComplete(startClock, endNanos));
+    replicatedStore.loop().every(TICK_MILLIS, () -> tick(owners));
   }
 
   private void loadOnceComplete(long startClock, long endNanos) {
-    if (memory.completeClock() < startClock && memory.loop().nowNanos() - endNanos < 0) {
-      memory.loop().later(LOAD_RETRY_MILLIS, () -> loadOnceComplete(startClock, endNanos));
+    if (replicatedStore.completeClock() < startClock
+        && replicatedStore.loop().nowNanos() - endNanos < 0) {
+      replicatedStore.loop().later(LOAD_RETRY_MILLIS, () -> loadOnceComplete(startClock, endNanos));
       return;
     }
-    long completeClock = memory.completeClock();
-    var read = memory.whenSaved().transform(saved -> memory.latestVerdicts(journal.capacity()));
-    memory
+    long completeClock = replicatedStore.completeClock();
+    var read =
+        replicatedStore
+            .whenSaved()
+            .transform(saved -> replicatedStore.latestVerdicts(journal.capacity()));
+    replicatedStore
         .loop()
         .within(LOAD_MILLIS_MAX, read)
         .otherwise(List.of())
         .onSuccess(
             rows -> {
               List<Row> past =
-                  rows.stream().filter(row -> memory.millisBeforeStart(row) > 0).toList();
-              long nowClock = memory.clock();
+                  rows.stream().filter(row -> replicatedStore.millisBeforeStart(row) > 0).toList();
+              long nowClock = replicatedStore.clock();
               journal.load(
                   stamped(past), past.isEmpty() ? Math.min(nowClock, startClock) : nowClock);
-              journal.onComplete(memory.hasMajority() ? completeClock : 0);
+              journal.onComplete(replicatedStore.hasMajority() ? completeClock : 0);
             });
   }
 
@@ -136,26 +143,26 @@ public final class EventService {
     // Each node tells its readers what it sees of the other nodes itself.
     List<Row> news =
         rows.stream()
-            .filter(row -> row.lane() == Lane.VERDICTS)
+            .filter(row -> row.lane() == ReplicationLane.VERDICTS)
             .filter(row -> row.text().kind().equals(VerdictEvent.Kind.CLIENT.word()))
-            .filter(row -> memory.millisBeforeStart(row) <= NEWS_MILLIS_MAX)
+            .filter(row -> replicatedStore.millisBeforeStart(row) <= NEWS_MILLIS_MAX)
             .toList();
     if (news.isEmpty()) {
       return;
     }
-    journal.add(stamped(news), memory.clock());
+    journal.add(stamped(news), replicatedStore.clock());
   }
 
   private boolean isByOtherOwner(Row row) {
-    return (row.lane() == Lane.VERDICTS || JobFacts.isAboutJob(row))
-        && !memory.isOwn(row)
+    return (row.lane() == ReplicationLane.VERDICTS || JobStore.isAboutJob(row))
+        && !replicatedStore.isOwn(row)
         && slots.isMine(Slots.slotOf(row.text().subject()));
   }
 
   private static List<Stamped> stamped(List<Row> rows) {
     List<Stamped> events = new ArrayList<>();
     for (Row row : rows) {
-      VerdictEvent event = EventRows.event(row);
+      VerdictEvent event = EventRowCodec.event(row);
       if (event != null) {
         events.add(new Stamped(event, row.clock()));
       }
@@ -175,20 +182,20 @@ public final class EventService {
   /**
    * Publishes a verdict of this node about a client.
    *
-   * @param isOutOfSight whether other nodes may know better, regardless of which are reachable
+   * @param mayBePartitioned whether other nodes may know better, regardless of which are reachable
    */
-  public void offer(VerdictEvent event, boolean isOutOfSight) {
-    append(event, isPartial(isOutOfSight));
+  public void offer(VerdictEvent event, boolean mayBePartitioned) {
+    append(event, isPartial(mayBePartitioned));
   }
 
   /** As {@link #offer}, but leaves it to the caller to write the row. */
-  public Row.Text rowOf(VerdictEvent event, boolean isOutOfSight) {
-    return EventRows.text(event, slots.epoch(), isPartial(isOutOfSight));
+  public Row.Text rowOf(VerdictEvent event, boolean mayBePartitioned) {
+    return EventRowCodec.text(event, slots.epoch(), isPartial(mayBePartitioned));
   }
 
   private Row append(VerdictEvent event, boolean isPartial) {
-    Row.Text text = EventRows.text(event, slots.epoch(), isPartial);
-    return memory.append(Lane.VERDICTS, text, event.atEpochMillis());
+    Row.Text text = EventRowCodec.text(event, slots.epoch(), isPartial);
+    return replicatedStore.append(ReplicationLane.VERDICTS, text, event.atEpochMillis());
   }
 
   /** Publishes this node's verdict about a node. Only the first live node writes it down. */
@@ -201,7 +208,7 @@ public final class EventService {
             .findFirst()
             .map(node -> node.id().equals(slots.selfId()))
             .orElse(true);
-    long clock = memory.clock();
+    long clock = replicatedStore.clock();
     journal.add(
         isFirst
             ? stamped(List.of(append(event, isPartial(false))))
@@ -218,7 +225,7 @@ public final class EventService {
 
   /** Notes that this node was declared dead, so the others may lack its events. */
   public void onOwnDeath() {
-    journal.onCutOff(memory.clock());
+    journal.onCutOff(replicatedStore.clock());
   }
 
   private void tick(Owners owners) {
@@ -226,15 +233,15 @@ public final class EventService {
       return;
     }
     GossipLoop.Snapshot now = gossip.get();
-    if (memory.hasMajority()) {
-      journal.onComplete(memory.completeClock());
+    if (replicatedStore.hasMajority()) {
+      journal.onComplete(replicatedStore.completeClock());
     } else {
-      journal.onCutOff(memory.clock());
+      journal.onCutOff(replicatedStore.clock());
     }
     boolean isWhole =
         !now.impaired()
             && !isPartial(false)
-            && memory.nodes().isCaughtUp()
+            && replicatedStore.nodes().isCaughtUp()
             && slots.epoch() == checkedEpoch;
     if (!isWhole) {
       isCheckDue = true;
@@ -242,16 +249,16 @@ public final class EventService {
     }
     if (!isWhole || !isCheckDue) {
       wholeTicks = 0;
-      wholeSinceClock = memory.clock();
-    } else if (++wholeTicks >= SETTLE_TICKS && memory.completeClock() >= wholeSinceClock) {
+      wholeSinceClock = replicatedStore.clock();
+    } else if (++wholeTicks >= SETTLE_TICKS && replicatedStore.completeClock() >= wholeSinceClock) {
       wholeTicks = 0;
       isCheckDue = false;
-      journal.lastInHistory(memory.epochMillis()).values().stream()
+      journal.lastInHistory(replicatedStore.epochMillis()).values().stream()
           .filter(last -> slots.isMine(Slots.slotOf(last.id())))
           .sorted(Comparator.comparing(VerdictEvent::id))
           .forEach(last -> checkOn(owners, last));
     } else if (wholeTicks == 1) {
-      memory.refresh();
+      replicatedStore.refresh();
     }
   }
 
@@ -261,7 +268,7 @@ public final class EventService {
     }
   }
 
-  private void check(VerdictEvent inHistory, Owner owner, ClientHealth health, long nowNanos) {
+  private void check(VerdictEvent inHistory, Owner owner, HealthEvaluator health, long nowNanos) {
     String id = inHistory.id();
     Shard shard = owner.shard();
     int row = shard.rowOf(id);
@@ -276,8 +283,8 @@ public final class EventService {
     if (told.to().equals(verdict.name())) {
       return;
     }
-    PastVerdict last = health.lastVerdict(id);
-    long nowMillis = memory.epochMillis();
+    LastVerdict last = health.lastVerdict(id);
+    long nowMillis = replicatedStore.epochMillis();
     boolean isUnderWay = last != null && Math.abs(nowMillis - last.atEpochMillis()) < TICK_MILLIS;
     if (verdict == Verdict.UNKNOWN && !health.isJob(row)) {
       // It has moved and is not heard yet. Its next beat is no event.
@@ -310,7 +317,7 @@ public final class EventService {
     }
   }
 
-  private boolean isPartial(boolean isOutOfSight) {
-    return slots.isPartial(gossip.get(), isOutOfSight);
+  private boolean isPartial(boolean mayBePartitioned) {
+    return slots.isPartial(gossip.get(), mayBePartitioned);
   }
 }

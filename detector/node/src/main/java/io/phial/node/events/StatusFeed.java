@@ -30,7 +30,7 @@ public interface StatusFeed {
    * @param isWhole false if a node that may know more did not respond, or this node has just
    *     started; the caller should retry
    */
-  record Present(List<Status> statuses, boolean isWhole) {}
+  record Statuses(List<Status> statuses, boolean isWhole) {}
 
   /** Returns the position of the next change. */
   long position();
@@ -43,8 +43,8 @@ public interface StatusFeed {
    *
    * @param limit page size; 0 cheaply checks whether the answer would be complete
    */
-  Future<Present> page(String after, int limit);
+  Future<Statuses> page(String after, int limit);
 
   /** As {@link #page}, for the DEAD clients only. */
-  Future<Present> dead(String after, int limit);
+  Future<Statuses> dead(String after, int limit);
 }

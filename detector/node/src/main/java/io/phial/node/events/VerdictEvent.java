@@ -2,7 +2,7 @@ package io.phial.node.events;
 
 import static io.phial.common.Nanos.MILLI;
 
-import io.phial.core.saved.Evidence;
+import io.phial.core.record.Evidence;
 import io.phial.core.shard.VerdictChange;
 import io.phial.membership.gossip.PeerEvent;
 import java.util.Locale;

@@ -2,12 +2,12 @@ package io.phial.node.events;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.memory.Row;
+import io.phial.core.replication.Row;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Url;
-import io.phial.node.memory.Details;
-import io.phial.node.memory.Memory;
-import io.phial.node.outbound.HttpReceiver;
+import io.phial.node.outbound.ReceiverClient;
+import io.phial.node.replication.ReplicatedStore;
+import io.phial.node.replication.RowDetails;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -43,11 +43,11 @@ public final class Webhook {
   private static final long PAUSE_MILLIS_MIN = 500;
   private static final int DOUBLINGS_MAX = 20;
 
-  private final HttpReceiver receiver;
+  private final ReceiverClient receiver;
   private final byte[] secret;
   private final NodeConfig.Webhooks settings;
   private final EventJournal journal;
-  private final Memory memory;
+  private final ReplicatedStore replicatedStore;
   private final String markName;
   private final Function<String, Future<List<VerdictEvent>>> deadClients;
   private final RandomGenerator random;
@@ -92,15 +92,15 @@ public final class Webhook {
       Url url,
       NodeConfig.Webhooks settings,
       EventJournal journal,
-      Memory memory,
+      ReplicatedStore replicatedStore,
       Function<String, Future<List<VerdictEvent>>> deadClients,
       RandomGenerator random,
       MeterRegistry meters) {
-    this.receiver = new HttpReceiver(vertx, url, settings.timeout());
+    this.receiver = new ReceiverClient(vertx, url, settings.timeout());
     this.secret = settings.secret().bytes();
     this.settings = settings;
     this.journal = journal;
-    this.memory = memory;
+    this.replicatedStore = replicatedStore;
     this.markName = markName(url);
     this.deadClients = deadClients;
     this.random = random;
@@ -141,7 +141,7 @@ public final class Webhook {
     stage = Stage.LOOKING;
     turn++;
     int asked = turn;
-    memory
+    replicatedStore
         .refresh()
         .onComplete(
             read -> {
@@ -149,8 +149,9 @@ public final class Webhook {
                 return;
               }
               // Without a position, the receiver may be new, or all disks were lost.
-              Row fact = memory.present(KIND, markName);
-              String last = fact == null ? null : Details.read(fact, it -> it.getString("after"));
+              Row fact = replicatedStore.present(KIND, markName);
+              String last =
+                  fact == null ? null : RowDetails.read(fact, it -> it.getString("after"));
               EventJournal.Start start = journal.after(last == null ? "" : last);
               position = start.position();
               missedBefore = start.missed();
@@ -240,12 +241,12 @@ public final class Webhook {
     String count = lost == EventJournal.Start.UNKNOWN ? "null" : String.valueOf(lost);
     StringJoiner body = new StringJoiner(",", "{\"missed\":" + count + ",\"events\":[", "]}");
     for (EventJournal.Item item : page.items()) {
-      body.add("{\"place\":\"" + item.id() + "\"," + EventLine.encode(item.event()).substring(1));
+      body.add("{\"place\":\"" + item.id() + "\"," + EventJson.encode(item.event()).substring(1));
     }
     return body.toString();
   }
 
-  private Future<HttpReceiver.Answer> post(Buffer body) {
+  private Future<ReceiverClient.Answer> post(Buffer body) {
     String timestamp = Long.toString(System.currentTimeMillis() / 1_000);
     return receiver.post(
         Map.of(
@@ -282,11 +283,11 @@ public final class Webhook {
   private void mark(String id) {
     if (!id.equals(marked)) {
       marked = id;
-      memory.put(new Row.Text(KIND, markName, "", JsonObject.of("after", id).encode()));
+      replicatedStore.put(new Row.Text(KIND, markName, "", JsonObject.of("after", id).encode()));
     }
   }
 
-  private void onFailure(HttpReceiver.Answer answer) {
+  private void onFailure(ReceiverClient.Answer answer) {
     failed.increment();
     failures++;
     long doubled = PAUSE_MILLIS_MIN << Math.min(DOUBLINGS_MAX, failures - 1);

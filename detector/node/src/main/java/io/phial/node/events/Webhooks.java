@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.membership.net.GossipLoop;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.gossip.MembershipSource;
-import io.phial.node.memory.Memory;
+import io.phial.node.replication.ReplicatedStore;
 import io.phial.node.view.SlotOwners;
 import io.phial.node.view.ViewCoordinator;
 import io.vertx.core.Context;
@@ -18,14 +18,17 @@ import java.util.random.RandomGenerator;
 
 /** Runs one {@link Webhook} for each URL, on the memory's loop. */
 public record Webhooks(
-    EventService events, Memory memory, SlotOwners slots, MembershipSource gossip) {
+    EventService events,
+    ReplicatedStore replicatedStore,
+    SlotOwners slots,
+    MembershipSource gossip) {
   private static final long STEP_MILLIS = 50;
 
   /** Starts them. The status lists the DEAD clients for a receiver that has missed events. */
   public void start(
       Vertx vertx, NodeConfig.Webhooks settings, StatusFeed status, MeterRegistry meters) {
     if (!settings.urls().isEmpty()) {
-      memory.loop().later(0, () -> run(vertx, settings, status, meters));
+      replicatedStore.loop().later(0, () -> run(vertx, settings, status, meters));
     }
   }
 
@@ -37,7 +40,7 @@ public record Webhooks(
         after ->
             Future.fromCompletionStage(
                     status.dead(after, Webhook.BATCH_MAX).toCompletionStage(), loop)
-                .expecting(StatusFeed.Present::isWhole)
+                .expecting(StatusFeed.Statuses::isWhole)
                 .map(found -> found.statuses().stream().map(this::stillDead).toList());
     List<Webhook> hooks =
         settings.urls().stream()
@@ -48,7 +51,7 @@ public record Webhooks(
                         url,
                         settings,
                         events.journal(),
-                        memory,
+                        replicatedStore,
                         deadClients,
                         random,
                         meters))
@@ -56,7 +59,7 @@ public record Webhooks(
     vertx.setPeriodic(
         STEP_MILLIS,
         id -> {
-          boolean isSender = speaks(slots, gossip.sharing()) && !memory.isCatchingUp();
+          boolean isSender = speaks(slots, gossip.sharing()) && !replicatedStore.isCatchingUp();
           hooks.forEach(hook -> hook.step(isSender, System.nanoTime()));
         });
   }

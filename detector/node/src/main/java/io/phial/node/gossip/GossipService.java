@@ -3,7 +3,7 @@ package io.phial.node.gossip;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Endpoint;
 import io.phial.membership.net.GossipLoop;
-import io.phial.membership.net.LonelinessCheck;
+import io.phial.membership.net.IsolationCheck;
 import io.phial.membership.net.MisconfigurationReport;
 import io.phial.membership.net.SeedResolver;
 import io.phial.membership.wire.CurrentKeyRing;
@@ -126,8 +126,8 @@ public final class GossipService implements MembershipSource {
     String id = config.node().id();
     withMajority = majority;
     opened().join();
-    new LonelinessCheck(id, problems, System.nanoTime()).start(vertx, opened(), seedNames);
-    var check = new SplitStoreCheck(id, hazelcastMembers, problems, System.nanoTime());
+    new IsolationCheck(id, problems, System.nanoTime()).start(vertx, opened(), seedNames);
+    var check = new HazelcastSplitCheck(id, hazelcastMembers, problems, System.nanoTime());
     vertx.setPeriodic(JOIN_CHECK_MILLIS, timer -> check.look(heard(), System.nanoTime()));
     peerPorts = PeerPortCheck.start(vertx, id, this::heard);
   }

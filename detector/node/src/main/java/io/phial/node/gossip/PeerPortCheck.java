@@ -38,7 +38,7 @@ public final class PeerPortCheck {
   private static final long REST_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   /** A node that rejoins the store closes its ports for a while. */
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private record Port(String node, String setting, Endpoint address) {}
 
@@ -117,7 +117,7 @@ public final class PeerPortCheck {
     if (failure == null) {
       attempts.dueNanos = begunNanos + REST_NANOS;
       attempts.problem = "";
-    } else if (begunNanos - attempts.dueNanos >= PATIENCE_NANOS) {
+    } else if (begunNanos - attempts.dueNanos >= TIMEOUT_NANOS) {
       attempts.problem =
           "cannot reach %s of node %s at %s (%s): open this TCP port between the nodes"
               .formatted(port.setting, port.node, port.address, Outbound.describe(failure));

@@ -95,7 +95,7 @@ public abstract class ClientConnection extends NettyConnection
   protected final void reportQuiet(int millis) {
     if (client != null) {
       Future<Reply> reply = client.request(from -> new Report.Quiet(from, millis));
-      HeldOutput.await(this, reply, /* isGoodbye= */ false);
+      OrderedReplies.await(this, reply, /* isGoodbye= */ false);
     }
   }
 
@@ -108,7 +108,7 @@ public abstract class ClientConnection extends NettyConnection
 
   /** Reports a goodbye or a failure, which the protocol will acknowledge. */
   protected final void reportLast(Function<Sender, Report> report) {
-    HeldOutput.await(this, release(report), /* isGoodbye= */ true);
+    OrderedReplies.await(this, release(report), /* isGoodbye= */ true);
   }
 
   /** Reports a failed check, for which the connection need not stand for a client. */
@@ -124,7 +124,7 @@ public abstract class ClientConnection extends NettyConnection
 
   /** Sends a report that names its client itself, and holds the output until it is confirmed. */
   protected final void reportAlone(ReportSink sink, Report.Declaring report) {
-    HeldOutput.await(this, sink.request(report), /* isGoodbye= */ false);
+    OrderedReplies.await(this, sink.request(report), /* isGoodbye= */ false);
   }
 
   /** Sends the client's last report, if there is a client. Holds no output. */
@@ -145,7 +145,7 @@ public abstract class ClientConnection extends NettyConnection
 
   /** Returns whether output waits for a statement. */
   protected final boolean isHolding() {
-    return HeldOutput.of(channel()) != null;
+    return OrderedReplies.of(channel()) != null;
   }
 
   @Override
@@ -155,7 +155,7 @@ public abstract class ClientConnection extends NettyConnection
 
   /** Discards the held output and ends the connection. */
   protected final void refuse(Refused refusal) {
-    HeldOutput held = HeldOutput.of(channel());
+    OrderedReplies held = OrderedReplies.of(channel());
     if (held != null) {
       held.end();
     } else if (isOver()) {

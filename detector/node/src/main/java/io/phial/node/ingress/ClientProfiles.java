@@ -5,7 +5,7 @@ import static io.phial.common.Nanos.MILLI;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.common.DurationText;
-import io.phial.core.limits.PhaseSpreader;
+import io.phial.core.overload.PhaseSpreader;
 import io.phial.core.report.Reply.Refused;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.IntervalPreferences;

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Access control for the connections of one protocol. A connection stays under the limits of an
- * {@link UntrustedPool} until it has shown a right, and under those of {@link SubjectAllowances}
+ * {@link UntrustedPool} until it has shown a right, and under those of {@link CallerRateLimits}
  * afterwards. On an open node, the guard admits everybody and only paces TLS handshakes, because a
  * storm of them would block the loop for seconds. Confined to the protocol's event loop.
  */
@@ -45,7 +45,7 @@ public final class ConnectionGuard {
   private final int connectionsMax;
   private final Quota bySubject = new Quota();
   private final Quota byTenant = new Quota();
-  private final SubjectAllowances allowances;
+  private final CallerRateLimits allowances;
   private final int tlsWeight;
 
   /** The id of the token or certificate that admitted each connection. */
@@ -69,7 +69,7 @@ public final class ConnectionGuard {
         connectionsMax,
         1,
         expelled,
-        SubjectAllowances.ofRequests(throttled),
+        CallerRateLimits.ofRequests(throttled),
         AdmissionBacklog.of(vertx).ofRequests());
   }
 
@@ -84,7 +84,7 @@ public final class ConnectionGuard {
       int connectionsMax,
       int tlsWeight,
       Counter expelled,
-      SubjectAllowances allowances,
+      CallerRateLimits allowances,
       AdmissionBacklog backlog) {
     this.allowances = allowances;
     this.authenticator = authenticator;

@@ -10,10 +10,11 @@ import io.netty.channel.ChannelOption;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.StartException;
+import io.phial.node.eventloop.DedicatedEventLoop;
+import io.phial.node.eventloop.TimerOnDemand;
 import io.phial.node.routing.ReportSink;
 import io.phial.node.sockets.AcceptQueue;
 import io.phial.node.sockets.AdmissionBacklog;
-import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.OpenFileBudget;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
@@ -57,7 +58,7 @@ public abstract class ConnectionIngress<
   }
 
   /** A connection that has not named its client yet, and how to get rid of it. */
-  private record Stranger(long dueNanos, Runnable expel) {}
+  private record UnnamedConnection(long dueNanos, Runnable expel) {}
 
   // Replies are a few bytes each. Left alone, Linux lets the send buffer of a client that never
   // reads grow to 4 MiB (tcp(7), tcp_wmem). It doubles this value for its own bookkeeping.
@@ -76,7 +77,7 @@ public abstract class ConnectionIngress<
   private final ConnectionGroup<C> connections = new ConnectionGroup<>();
   private final ConnectionTimingWheel<C> rounds = new ConnectionTimingWheel<>(System.nanoTime());
   // In arrival order, so a sweep can stop at the first one that is not due.
-  private final Map<NettyConnection, Stranger> strangers = new LinkedHashMap<>();
+  private final Map<NettyConnection, UnnamedConnection> strangers = new LinkedHashMap<>();
   private @Nullable Context context;
   private @Nullable Channel plain;
   private @Nullable NetServer secure;
@@ -116,7 +117,7 @@ public abstract class ConnectionIngress<
             options.connectionsMax(),
             sockets.tlsWeight(),
             counters.connectionsExpelled,
-            SubjectAllowances.ofClients(counters.throttled),
+            CallerRateLimits.ofClients(counters.throttled),
             AdmissionBacklog.of(vertx));
     turns = new TimerOnDemand(vertx, ConnectionTimingWheel.TICK_MILLIS, this::turn);
   }
@@ -306,7 +307,7 @@ public abstract class ConnectionIngress<
 
   /** Expels a connection unless it is removed in time. The time must be the same for all. */
   protected final void addStranger(NettyConnection connection, long nanos, Runnable expel) {
-    strangers.put(connection, new Stranger(System.nanoTime() + nanos, expel));
+    strangers.put(connection, new UnnamedConnection(System.nanoTime() + nanos, expel));
     turns.begin();
   }
 
@@ -323,8 +324,8 @@ public abstract class ConnectionIngress<
   private boolean turn() {
     long nowNanos = System.nanoTime();
     while (!strangers.isEmpty()) {
-      Iterator<Stranger> oldest = strangers.values().iterator();
-      Stranger stranger = oldest.next();
+      Iterator<UnnamedConnection> oldest = strangers.values().iterator();
+      UnnamedConnection stranger = oldest.next();
       if (nowNanos - stranger.dueNanos() < 0) {
         break;
       }

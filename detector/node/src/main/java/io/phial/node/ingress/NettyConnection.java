@@ -241,7 +241,7 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
   /** Resets the connection if it is still open {@value #CLOSING_MILLIS_MAX} ms after its output. */
   protected final void closeSoon() {
     if (channel.isOpen()) {
-      long millis = CLOSING_MILLIS_MAX + (HeldOutput.of(channel) == null ? 0 : HELD_MILLIS_MAX);
+      long millis = CLOSING_MILLIS_MAX + (OrderedReplies.of(channel) == null ? 0 : HELD_MILLIS_MAX);
       var late = channel.eventLoop().schedule(this::reset, millis, TimeUnit.MILLISECONDS);
       channel.closeFuture().addListener(closed -> late.cancel(false));
     }

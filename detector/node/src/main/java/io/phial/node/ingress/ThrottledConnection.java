@@ -24,13 +24,13 @@ final class ThrottledConnection extends ChannelDuplexHandler {
   // On HTTP, this is the subject of the latest request.
   String subject;
 
-  private final SubjectAllowances subjects;
+  private final CallerRateLimits subjects;
   private final TokenBucket own;
   private int prepaidMessages;
   private boolean isInDebt;
   private boolean isPaused;
 
-  ThrottledConnection(String subject, SubjectAllowances subjects) {
+  ThrottledConnection(String subject, CallerRateLimits subjects) {
     this.subject = subject;
     this.subjects = subjects;
     this.own = new TokenBucket(BURST_MESSAGES, subjects.connectionPerSecond());

@@ -162,11 +162,13 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
       pool.refund(this);
       deliver();
       channel.pipeline().remove(this);
-      channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, HeldOutput.of(channel) != null);
+      channel
+          .config()
+          .setOption(ChannelOption.ALLOW_HALF_CLOSURE, OrderedReplies.of(channel) != null);
     }
     if (held == null) {
       if (hasInputEnded) {
-        HeldOutput.closeWhenSent(channel);
+        OrderedReplies.closeWhenSent(channel);
       }
     } else if (input.left(System.nanoTime()) > 0 && channel.isWritable()) {
       pool.enqueue(this, channel.eventLoop());

@@ -1,6 +1,6 @@
 package io.phial.node.kubernetes;
 
-import static io.phial.core.machine.DarkMachineRules.WINDOW_MILLIS;
+import static io.phial.core.kubernetes.DarkMachineRules.WINDOW_MILLIS;
 import static io.phial.protocol.ClientIds.MACHINES;
 
 import io.phial.Verdict;
@@ -8,9 +8,9 @@ import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertTable;
 import io.phial.core.alert.AlertTable.Condition;
 import io.phial.core.alert.AlertTable.Impact;
-import io.phial.core.machine.DarkMachineRules;
-import io.phial.core.machine.DarkMachineRules.Lease;
-import io.phial.core.machine.DarkMachineRules.Probe;
+import io.phial.core.kubernetes.DarkMachineRules;
+import io.phial.core.kubernetes.DarkMachineRules.Lease;
+import io.phial.core.kubernetes.DarkMachineRules.Probe;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -117,12 +117,13 @@ final class DarkMachineController {
       if (!isSettled(name)) {
         isUndecided = true;
         long dueAtMillis = listedAtMillis - agent.silenceMillis + agent.intervalMillis;
-        boolean isCrowd = DarkMachineRules.isCrowd(agent.silenceMillis, silences, machines.size());
+        boolean isMassFailure =
+            DarkMachineRules.isMassFailure(agent.silenceMillis, silences, machines.size());
         try {
           if (peers.isDeciding() && api.isDrained(name)) {
             drained.add(name);
           }
-          examine(name, dueAtMillis, isPartial || isCrowd, machines.size());
+          examine(name, dueAtMillis, isPartial || isMassFailure, machines.size());
         } catch (IOException e) {
           if (!peers.probe(name).contains(Probe.ANSWERED)) {
             hold(name, e.getMessage());
@@ -264,8 +265,8 @@ final class DarkMachineController {
 
   private static Condition alert(
       String key, String machine, String text, List<Alert.Member> hit, boolean isWarning) {
-    long patienceMillis = isWarning ? WARNING_MILLIS : 0;
-    return new Condition(key, Alert.Kind.MACHINE, MACHINES + machine, 1, text, hit, patienceMillis)
+    long pendingMillis = isWarning ? WARNING_MILLIS : 0;
+    return new Condition(key, Alert.Kind.MACHINE, MACHINES + machine, 1, text, hit, pendingMillis)
         .with(isWarning ? Impact.WARNING : Impact.CRITICAL);
   }
 }

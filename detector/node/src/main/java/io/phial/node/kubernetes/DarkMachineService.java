@@ -5,14 +5,15 @@ import static io.phial.protocol.ClientIds.MACHINES;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.phial.Verdict;
 import io.phial.core.alert.AlertTable.Condition;
-import io.phial.core.machine.DarkMachineRules;
-import io.phial.core.machine.DarkMachineRules.Probe;
+import io.phial.core.kubernetes.DarkMachineRules;
+import io.phial.core.kubernetes.DarkMachineRules.Probe;
 import io.phial.core.report.Report;
-import io.phial.node.alerts.ClusterSurvey;
-import io.phial.node.api.ClientRow;
-import io.phial.node.api.ClientsAnswer;
+import io.phial.node.alert.HealthSurveyCollector;
+import io.phial.node.api.ClientJson;
 import io.phial.node.api.ClientsQuery;
+import io.phial.node.api.ClientsResponse;
 import io.phial.node.api.Json;
+import io.phial.node.cluster.NodeBus;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
 import io.phial.node.events.StatusFeed;
@@ -21,7 +22,6 @@ import io.phial.node.kubernetes.DarkMachineController.Agent;
 import io.phial.node.kubernetes.MachineApi.Machine;
 import io.phial.node.query.ClusterQueries;
 import io.phial.node.routing.ReportSink;
-import io.phial.node.store.NodeBus;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * Runs the {@link DarkMachineController} on threads of its own, and shows which machines it could
  * not protect. Does nothing unless {@code machines.account} is set. Thread-safe.
  */
-public final class DarkMachineService implements ClusterSurvey.Machines {
+public final class DarkMachineService implements HealthSurveyCollector.Machines {
   private static final String PROBE = "machine-probe";
   private static final String DECISION = "machine-decision";
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -178,10 +178,10 @@ public final class DarkMachineService implements ClusterSurvey.Machines {
     if (uptimeMillis() < dueAtMillis) {
       return;
     }
-    ClientsAnswer list =
+    ClientsResponse list =
         await(queries.clients(new ClientsQuery(null, ClientsQuery.LIMIT_MAX, "", false, MACHINES)));
     Map<String, Agent> agents = new HashMap<>();
-    for (ClientRow row : list.clients()) {
+    for (ClientJson row : list.clients()) {
       String name = row.id().substring(MACHINES.length());
       var agent = new Agent(Verdict.valueOf(row.verdict()), row.silenceMs(), row.intervalMs());
       if (machines.containsKey(name)) {

@@ -2,20 +2,20 @@ package io.phial.node.kubernetes;
 
 import io.phial.Verdict;
 import io.phial.common.Nanos;
-import io.phial.core.health.Ejections;
-import io.phial.core.health.Ejections.Decision;
-import io.phial.core.health.Ejections.State;
 import io.phial.core.health.Health;
-import io.phial.node.api.ClientRow;
-import io.phial.node.api.ClientsAnswer;
+import io.phial.core.kubernetes.EjectionLimiter;
+import io.phial.core.kubernetes.EjectionLimiter.Decision;
+import io.phial.core.kubernetes.EjectionLimiter.State;
+import io.phial.node.admin.Expectations;
+import io.phial.node.api.ClientJson;
 import io.phial.node.api.ClientsQuery;
+import io.phial.node.api.ClientsResponse;
 import io.phial.node.api.Json;
+import io.phial.node.cluster.NodeBus;
+import io.phial.node.config.ControllerStatus;
 import io.phial.node.config.Expectation;
-import io.phial.node.config.Management;
-import io.phial.node.expect.Expectations;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.query.ClusterQueries;
-import io.phial.node.store.NodeBus;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
@@ -25,8 +25,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Takes the requests of sick pods to the one node that decides on {@link Ejections}: that with the
- * lowest id on the side of the majority. Thread-safe.
+ * Takes the requests of sick pods to the one node that decides on {@link EjectionLimiter}: that
+ * with the lowest id on the side of the majority. Thread-safe.
  */
 public final class EjectionService {
   private static final String OPERATION = "ejection";
@@ -45,8 +45,8 @@ public final class EjectionService {
   private final ClusterQueries queries;
   private final MembershipSource members;
   private final Expectations expectations;
-  private final Ejections ejections = new Ejections();
-  private final Map<String, Future<ClientsAnswer>> lists = new HashMap<>();
+  private final EjectionLimiter ejections = new EjectionLimiter();
+  private final Map<String, Future<ClientsResponse>> lists = new HashMap<>();
   private long sweptNanos = System.nanoTime();
 
   /** Creates the service without answering other nodes yet. */
@@ -92,10 +92,10 @@ public final class EjectionService {
     if (!members.all().majority() || !decidingNode().equals(selfId)) {
       return Future.failedFuture("node " + selfId + " does not decide on ejections");
     }
-    return list(Ejections.groupOf(request.id)).compose(list -> decide(request, list));
+    return list(EjectionLimiter.groupOf(request.id)).compose(list -> decide(request, list));
   }
 
-  private synchronized Future<ClientsAnswer> list(String group) {
+  private synchronized Future<ClientsResponse> list(String group) {
     long nowNanos = System.nanoTime();
     if (nowNanos - sweptNanos >= SHARED_NANOS) {
       sweptNanos = nowNanos;
@@ -107,19 +107,22 @@ public final class EjectionService {
         first -> queries.clients(new ClientsQuery(Verdict.ALIVE, LISTED_MAX, "", false, group)));
   }
 
-  private synchronized Future<Decision> decide(Request request, ClientsAnswer list) {
-    String prefix = Ejections.groupOf(request.id);
+  private synchronized Future<Decision> decide(Request request, ClientsResponse list) {
+    String prefix = EjectionLimiter.groupOf(request.id);
     Set<String> alive =
         list.clients().stream()
             .filter(
-                row -> row.kind().equals("service") && Ejections.groupOf(row.id()).equals(prefix))
+                row ->
+                    row.kind().equals("service")
+                        && EjectionLimiter.groupOf(row.id()).equals(prefix))
             .filter(row -> !row.health().equals(Health.UNCERTAIN.name()))
-            .map(ClientRow::id)
+            .map(ClientJson::id)
             .collect(Collectors.toSet());
     Expectation expected = expectations.groups().get(Expectation.groupOf(prefix));
-    Management management = expected == null ? null : expected.management();
+    ControllerStatus management = expected == null ? null : expected.management();
     var group =
-        new Ejections.Group(alive, list.partial(), management == null ? -1 : management.ready());
+        new EjectionLimiter.Group(
+            alive, list.partial(), management == null ? -1 : management.ready());
     return ejections
         .ask(request.id, request.state, group, System.nanoTime())
         .map(Future::succeededFuture)

@@ -120,9 +120,10 @@ public final class KeysJob {
     if (secret == null && hosts.isEmpty()) {
       throw new IOException("tls.existingSecret names " + name + ": create that Secret first");
     } else if (secret == null) {
-      return create(name, "kubernetes.io/tls", Certificates.generate(hosts));
+      return create(name, "kubernetes.io/tls", CertificateGenerator.generate(hosts));
     }
-    List<String> missing = Certificates.missingHosts(requireEntry(secret, "tls.crt"), hosts);
+    List<String> missing =
+        CertificateGenerator.missingHosts(requireEntry(secret, "tls.crt"), hosts);
     if (!missing.isEmpty()) {
       throw new GeneralSecurityException(
           "the certificate does not name "
@@ -137,7 +138,7 @@ public final class KeysJob {
   private void publishCa(JsonObject tls) throws IOException, GeneralSecurityException {
     boolean hasCa = !tls.getJsonObject("data").getString("ca.crt", "").isEmpty();
     String ca = requireEntry(tls, hasCa ? "ca.crt" : "tls.crt");
-    if (!hasCa && !Certificates.includesIssuer(ca)) {
+    if (!hasCa && !CertificateGenerator.includesIssuer(ca)) {
       throw new GeneralSecurityException(
           "add the entry ca.crt to the Secret of tls.existingSecret, or agents would refuse the next renewal of its certificate");
     }

@@ -1,6 +1,6 @@
 package io.phial.node.kubernetes;
 
-import io.phial.core.machine.DarkMachineRules.Probe;
+import io.phial.core.kubernetes.DarkMachineRules.Probe;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;

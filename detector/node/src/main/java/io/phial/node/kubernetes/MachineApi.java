@@ -1,6 +1,6 @@
 package io.phial.node.kubernetes;
 
-import io.phial.core.machine.DarkMachineRules;
+import io.phial.core.kubernetes.DarkMachineRules;
 import io.phial.protocol.PodIds;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

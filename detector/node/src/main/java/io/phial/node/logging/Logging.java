@@ -20,7 +20,7 @@ public final class Logging implements AutoCloseable {
   private static final String HAZELCAST = "com.hazelcast";
   private static final String HAZELCAST_SYSTEM = "com.hazelcast.system";
   // Hazelcast logs under the name of our subclass.
-  private static final String HAZELCAST_JOINER = "io.phial.node.store.PeerJoiner";
+  private static final String HAZELCAST_JOINER = "io.phial.node.cluster.PeerJoiner";
   private static final String CONNECTIONS = "io.vertx.core.net.impl.ConnectionBase";
   private static final String APPENDER = "phial";
   private static final Duration FLUSH_MAX = Duration.ofSeconds(1);

@@ -47,15 +47,15 @@ public final class Outbound implements Shareable {
   private static final int CAUSE_CHARACTERS_MAX = 100;
 
   private final Vertx vertx;
-  private final HostNames names;
+  private final CachingResolver names;
   private volatile OutboundSettings settings = OutboundSettings.DIRECT;
   private volatile @Nullable TrustManagerFactory caFile;
   private volatile @Nullable TrustOptions trust;
   private @Nullable CompletableFuture<X509TrustManager> trustManager;
 
-  Outbound(Vertx vertx, HostNames.Resolver resolver) {
+  Outbound(Vertx vertx, CachingResolver.Resolver resolver) {
     this.vertx = vertx;
-    this.names = new HostNames(resolver);
+    this.names = new CachingResolver(resolver);
   }
 
   /** Returns the instance of a Vert.x. It uses no proxy until it is configured. */
@@ -181,7 +181,7 @@ public final class Outbound implements Shareable {
 
   /** Says in a few words why a call has failed. It names no host, because that may be a secret. */
   public static String describe(Throwable failure) {
-    if (failure instanceof HostNames.NoAnswerException) {
+    if (failure instanceof CachingResolver.NoAnswerException) {
       return "no answer from the name server";
     } else if (failure instanceof UnknownHostException) {
       return "no such host";

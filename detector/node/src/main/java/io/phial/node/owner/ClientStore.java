@@ -2,20 +2,20 @@ package io.phial.node.owner;
 
 import io.phial.Verdict;
 import io.phial.common.LruMap;
-import io.phial.core.memory.Lane;
-import io.phial.core.memory.Row;
 import io.phial.core.owner.Owner;
 import io.phial.core.owner.Takeover;
 import io.phial.core.placement.Slots;
-import io.phial.core.saved.ClientRecord;
-import io.phial.core.saved.ClientRecordCodec;
-import io.phial.core.saved.MalformedRecordException;
-import io.phial.core.saved.ServiceState;
-import io.phial.core.saved.Timing;
-import io.phial.node.memory.JobFacts;
-import io.phial.node.memory.Loop;
-import io.phial.node.memory.Memory;
-import io.phial.node.memory.TimingStore;
+import io.phial.core.record.ClientRecord;
+import io.phial.core.record.ClientRecordCodec;
+import io.phial.core.record.MalformedRecordException;
+import io.phial.core.record.ServiceState;
+import io.phial.core.record.ServiceTiming;
+import io.phial.core.replication.ReplicationLane;
+import io.phial.core.replication.Row;
+import io.phial.node.eventloop.Loop;
+import io.phial.node.replication.JobStore;
+import io.phial.node.replication.ReplicatedStore;
+import io.phial.node.replication.TimingStore;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -59,9 +59,9 @@ public final class ClientStore {
     void run(ObjLongConsumer<Takeover> task);
   }
 
-  private final Memory memory;
+  private final ReplicatedStore replicatedStore;
   private final Loop loop;
-  private final JobFacts jobs;
+  private final JobStore jobs;
   private final TakeoverAccess takeover;
   private final TimingWriter disk;
   private final TimingWriter shared;
@@ -87,31 +87,33 @@ public final class ClientStore {
    * @param retentionNanos for how long a retired job stays listed
    */
   public ClientStore(
-      Memory memory,
+      ReplicatedStore replicatedStore,
       long retentionNanos,
       TimingStore disk,
       TimingStore shared,
       TakeoverAccess takeover) {
-    this.memory = memory;
-    this.loop = memory.loop();
+    this.replicatedStore = replicatedStore;
+    this.loop = replicatedStore.loop();
     this.takeover = takeover;
     this.disk = new TimingWriter(disk);
     this.shared = new TimingWriter(shared);
     jobs =
-        new JobFacts(
-            memory, retentionNanos, ids -> takeover.run((it, now) -> it.onJobsChanged(ids)));
-    memory.listen(this::onRows);
+        new JobStore(
+            replicatedStore,
+            retentionNanos,
+            ids -> takeover.run((it, now) -> it.onJobsChanged(ids)));
+    replicatedStore.listen(this::onRows);
     loop.every(RETRY_MILLIS, this::retry);
-    memory.whenStatesAreDiscarded(() -> takeover.run(Takeover::reloadAll));
+    replicatedStore.whenStatesAreDiscarded(() -> takeover.run(Takeover::reloadAll));
   }
 
   private void onRows(List<Row> rows) {
     BitSet slots = new BitSet();
     for (Row row : rows) {
-      if (row.hasServiceState() && !memory.isOwn(row)) {
+      if (row.hasServiceState() && !replicatedStore.isOwn(row)) {
         slots.set(Slots.slotOf(row.text().subject()));
         repeatGoodbye(row);
-      } else if (row.text().kind().equals(RESTART) && memory.millisBeforeStart(row) <= 0) {
+      } else if (row.text().kind().equals(RESTART) && replicatedStore.millisBeforeStart(row) <= 0) {
         onRestart(row);
       }
     }
@@ -125,8 +127,8 @@ public final class ClientStore {
    * restarted.
    */
   public void onView(boolean isFirst, boolean isStoreNew) {
-    if (isFirst && isStoreNew && memory.hasPast()) {
-      memory.declare(new Row.Text(RESTART, "", "", "{}"));
+    if (isFirst && isStoreNew && replicatedStore.hasPast()) {
+      replicatedStore.declare(new Row.Text(RESTART, "", "", "{}"));
     }
   }
 
@@ -146,27 +148,29 @@ public final class ClientStore {
       goodbyes.put(own.id(), own);
     } else if (!other.isOver()
         && other.spec().incarnation() == left.spec().incarnation()
-        && memory.mayLackStates()) {
+        && replicatedStore.mayLackStates()) {
       long version =
           ServiceState.version(
-              Math.max(memory.clock(), ServiceState.clockOf(foreign.generation())), Verdict.LEFT);
-      var unused = save(new ServiceState(own.id(), left, version, 0), null, memory.epochMillis());
+              Math.max(replicatedStore.clock(), ServiceState.clockOf(foreign.generation())),
+              Verdict.LEFT);
+      var unused =
+          save(new ServiceState(own.id(), left, version, 0), null, replicatedStore.epochMillis());
     }
   }
 
   private void onRestart(Row fact) {
-    long agoNanos = 1_000 * (memory.clock() - fact.clock());
+    long agoNanos = 1_000 * (replicatedStore.clock() - fact.clock());
     takeover.run((it, now) -> it.onClusterRestart(agoNanos));
   }
 
   /** Returns the facts about jobs. */
-  public JobFacts jobs() {
+  public JobStore jobs() {
     return jobs;
   }
 
   /** Returns the memory. */
-  public Memory memory() {
-    return memory;
+  public ReplicatedStore replicatedStore() {
+    return replicatedStore;
   }
 
   /**
@@ -185,12 +189,13 @@ public final class ClientStore {
     if (state.failure() != 0) {
       Row.Text failure =
           text(Row.SERVICE_FAILURE, state.id(), state.failure() == state.version() ? encoded : "");
-      rows.add(memory.append(Lane.VERDICTS, state.failure(), failure, atMillis));
+      rows.add(
+          replicatedStore.append(ReplicationLane.VERDICTS, state.failure(), failure, atMillis));
     }
     Row.Text text =
         verdict == null ? text(Row.SERVICE, state.id(), encoded) : verdict.withRecord(encoded);
-    rows.add(memory.append(Lane.VERDICTS, state.version(), text, atMillis));
-    if (rows.stream().anyMatch(memory::isDropped)) {
+    rows.add(replicatedStore.append(ReplicationLane.VERDICTS, state.version(), text, atMillis));
+    if (rows.stream().anyMatch(replicatedStore::isDropped)) {
       synchronized (dropped) {
         dropped.set(Slots.slotOf(state.id()));
         rows.stream()
@@ -209,18 +214,20 @@ public final class ClientStore {
   /**
    * Tells an owner whether the disks have the rows of a statement. Does nothing for the number 0.
    */
-  public void confirm(List<Row> rows, long statement, Consumer<Consumer<Owner>> onOwnersThread) {
-    if (statement != 0) {
-      memory
-          .keep(rows, Memory.Quorum.TWO_OR_ONE)
+  public void confirm(
+      List<Row> rows, long durableReport, Consumer<Consumer<Owner>> onOwnersThread) {
+    if (durableReport != 0) {
+      replicatedStore
+          .awaitDurable(rows, ReplicatedStore.Quorum.TWO_OR_ONE)
           .onComplete(
-              kept -> onOwnersThread.accept(owner -> owner.onSaved(statement, kept.succeeded())));
+              kept ->
+                  onOwnersThread.accept(owner -> owner.onSaved(durableReport, kept.succeeded())));
     }
   }
 
   /** Implements {@link Owner.Actions#takeDropped}. */
   public BitSet takeDropped(BitSet slots) {
-    BitSet taken = memory.hasRoom() ? (BitSet) slots.clone() : new BitSet();
+    BitSet taken = replicatedStore.hasRoom() ? (BitSet) slots.clone() : new BitSet();
     synchronized (dropped) {
       taken.and(dropped);
       dropped.andNot(taken);
@@ -237,9 +244,10 @@ public final class ClientStore {
     takeover.run((it, now) -> it.onServicesChanged(unlisted));
     unlisted.clear();
     synchronized (dropped) {
-      while (!droppedRemovals.isEmpty() && memory.hasRoom()) {
+      while (!droppedRemovals.isEmpty() && replicatedStore.hasRoom()) {
         Row row = droppedRemovals.remove(droppedRemovals.size() - 1);
-        memory.append(Lane.VERDICTS, row.generation(), row.text(), row.atMillis());
+        replicatedStore.append(
+            ReplicationLane.VERDICTS, row.generation(), row.text(), row.atMillis());
       }
     }
   }
@@ -258,7 +266,7 @@ public final class ClientStore {
 
   /** Completes when this node's disk has all states and timings so far. */
   public Future<?> whenSaved() {
-    return Future.join(loop.call(() -> disk.written), memory.whenSaved());
+    return Future.join(loop.call(() -> disk.written), replicatedStore.whenSaved());
   }
 
   /** Implements {@link Takeover.Actions#read}, for a takeover, a restart and a healed partition. */
@@ -274,21 +282,22 @@ public final class ClientStore {
 
   private Future<Void> readFirst(long load, BitSet slots) {
     var timings = List.of(disk.read(slots), shared.read(slots));
-    return memory
+    return replicatedStore
         .refresh()
         .compose(
             answered -> {
               // Only with the clocks of the other nodes is the age of an earlier restart known.
-              Stream.ofNullable(memory.present(RESTART, "")).forEach(this::onRestart);
+              Stream.ofNullable(replicatedStore.present(RESTART, "")).forEach(this::onRestart);
               takeover.run((it, now) -> it.onJobs(load, jobs::idsIn));
-              return readPages(load, slots.stream().toArray(), timings, memory.areEnough(answered));
+              return readPages(
+                  load, slots.stream().toArray(), timings, replicatedStore.areEnough(answered));
             })
         .onSuccess(done -> LOG.info("takeover slots={}", slots.cardinality()));
   }
 
   private Future<Void> readPages(
       long load, int[] slots, List<Future<Map<Integer, byte[]>>> timings, boolean hasCompared) {
-    return memory
+    return replicatedStore
         .readStates(slots)
         .compose(
             page -> {
@@ -321,17 +330,19 @@ public final class ClientStore {
   }
 
   /** Takes the copy of the disk and then that of the store, which outlasts no restart of all. */
-  private Map<Long, Timing> merge(
+  private Map<Long, ServiceTiming> merge(
       BitSet slots, List<Map<Integer, byte[]>> copies, boolean hasCompared) {
-    Map<Long, Timing> latest = new HashMap<>();
+    Map<Long, ServiceTiming> latest = new HashMap<>();
     for (int i = 0; i < copies.size(); i++) {
       Long offsetMillis =
-          i > 0 && hasCompared ? memory.epochMillis() - memory.clock() / 1_000 : null;
+          i > 0 && hasCompared
+              ? replicatedStore.epochMillis() - replicatedStore.clock() / 1_000
+              : null;
       slots.stream()
           .mapToObj(copies.get(i)::get)
           .filter(Objects::nonNull)
-          .flatMap(bytes -> Timing.decode(bytes, offsetMillis).stream())
-          .forEach(one -> latest.merge(one.idHash(), one, Timing::merge));
+          .flatMap(bytes -> ServiceTiming.decode(bytes, offsetMillis).stream())
+          .forEach(one -> latest.merge(one.idHash(), one, ServiceTiming::merge));
     }
     return latest;
   }

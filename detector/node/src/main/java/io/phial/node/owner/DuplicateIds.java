@@ -38,7 +38,7 @@ public final class DuplicateIds {
     }
   }
 
-  private static final class Contest {
+  private static final class Conflict {
     Sender previous = Sender.UNKNOWN;
     Sender latest = Sender.UNKNOWN;
     long conflicts;
@@ -46,7 +46,7 @@ public final class DuplicateIds {
     boolean warned;
   }
 
-  private final Map<String, Contest> contests = new HashMap<>();
+  private final Map<String, Conflict> contests = new HashMap<>();
   private final FairShares<String> places = new FairShares<>();
   private final RateLimitedLog log =
       new RateLimitedLog(LoggerFactory.getLogger(DuplicateIds.class));
@@ -63,7 +63,7 @@ public final class DuplicateIds {
     if (before.address().isEmpty() || before.isSame(after)) {
       return;
     }
-    Contest contest = open(id, 0, nowNanos);
+    Conflict contest = open(id, 0, nowNanos);
     boolean returned = after.isSame(contest.previous) || after.isSame(contest.latest);
     contest.previous = before;
     contest.latest = after;
@@ -76,7 +76,7 @@ public final class DuplicateIds {
   /** Notes a beat on a connection that does not hold the id, while another one does. */
   void onIgnoredBeat(ClientSpec spec, Sender ignored, Sender holder, long nowNanos) {
     if (!ignored.address().equals(holder.address())) {
-      Contest contest = open(spec.id(), spec.intervalNanos(), nowNanos);
+      Conflict contest = open(spec.id(), spec.intervalNanos(), nowNanos);
       contest.previous = ignored;
       contest.latest = holder;
       count(spec.id(), contest, spec.intervalNanos(), nowNanos);
@@ -91,7 +91,7 @@ public final class DuplicateIds {
     }
     ClientSpec known = shard.spec(row);
     boolean isNewest = spec.incarnation() != 0 && spec.incarnation() >= known.incarnation();
-    Contest contest =
+    Conflict contest =
         isNewest ? find(spec.id(), nowNanos) : open(spec.id(), known.intervalNanos(), nowNanos);
     Sender sender = new Sender(address, spec.incarnation());
     if (contest != null && !sender.isSame(contest.latest)) {
@@ -106,13 +106,13 @@ public final class DuplicateIds {
 
   /** Returns the addresses of both senders, or null if the id has no known duplicate. */
   public @Nullable List<String> addresses(String id, long nowNanos) {
-    Contest contest = find(id, nowNanos);
+    Conflict contest = find(id, nowNanos);
     return contest != null && contest.warned
         ? List.of(contest.previous.address(), contest.latest.address())
         : null;
   }
 
-  private void count(String id, Contest contest, long intervalNanos, long nowNanos) {
+  private void count(String id, Conflict contest, long intervalNanos, long nowNanos) {
     long expiresNanos = expiry(intervalNanos, nowNanos);
     if (contest.conflicts == 0 || expiresNanos - contest.expiresNanos > 0) {
       contest.expiresNanos = expiresNanos;
@@ -137,15 +137,15 @@ public final class DuplicateIds {
     return nowNanos + Math.max(EXPIRY_NANOS, 3 * intervalNanos);
   }
 
-  private @Nullable Contest find(String id, long nowNanos) {
-    Contest contest = contests.get(id);
+  private @Nullable Conflict find(String id, long nowNanos) {
+    Conflict contest = contests.get(id);
     return contest != null && contest.expiresNanos - nowNanos > 0 ? contest : null;
   }
 
-  private Contest open(String id, long intervalNanos, long nowNanos) {
-    Contest contest = find(id, nowNanos);
+  private Conflict open(String id, long intervalNanos, long nowNanos) {
+    Conflict contest = find(id, nowNanos);
     if (contest == null) {
-      contest = new Contest();
+      contest = new Conflict();
 
       contest.expiresNanos = expiry(intervalNanos, nowNanos);
       contests.put(id, contest);

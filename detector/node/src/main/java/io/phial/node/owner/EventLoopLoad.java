@@ -1,7 +1,7 @@
 package io.phial.node.owner;
 
-import io.phial.core.limits.OverloadTracker;
-import io.phial.node.memory.Loop;
+import io.phial.core.overload.OverloadTracker;
+import io.phial.node.eventloop.Loop;
 import java.util.concurrent.TimeUnit;
 
 /**

@@ -4,8 +4,8 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Verdict;
 import io.phial.common.Nanos;
-import io.phial.core.saved.Evidence;
-import io.phial.core.saved.PastVerdict;
+import io.phial.core.record.Evidence;
+import io.phial.core.record.LastVerdict;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -31,7 +31,7 @@ public final class LastVerdicts {
   /** Heap use apart from the text. */
   private static final int ENTRY_BYTES = 180;
 
-  private final Map<String, PastVerdict> verdicts = new LinkedHashMap<>();
+  private final Map<String, LastVerdict> verdicts = new LinkedHashMap<>();
   private final ArrayDeque<String> toSweep = new ArrayDeque<>();
   private final long bytesMax;
   private final Counter forgotten;
@@ -43,12 +43,12 @@ public final class LastVerdicts {
   }
 
   /** Returns a client's last verdict, or null. */
-  public @Nullable PastVerdict of(String id) {
+  public @Nullable LastVerdict of(String id) {
     return verdicts.get(id);
   }
 
   /** Replaces a client's verdict. */
-  void put(String id, @Nullable PastVerdict last) {
+  void put(String id, @Nullable LastVerdict last) {
     boolean known = remove(id);
     if (last == null
         || (!known
@@ -58,7 +58,7 @@ public final class LastVerdicts {
     }
     while (bytes + bytesOf(id, last) > bytesMax && !verdicts.isEmpty()) {
       forgotten.increment();
-      Map.Entry<String, PastVerdict> oldest = verdicts.entrySet().iterator().next();
+      Map.Entry<String, LastVerdict> oldest = verdicts.entrySet().iterator().next();
       if (!known && !displaces(last, oldest.getValue())) {
         return;
       }
@@ -68,19 +68,19 @@ public final class LastVerdicts {
     bytes += bytesOf(id, last);
   }
 
-  private static long bytesOf(String id, PastVerdict last) {
+  private static long bytesOf(String id, LastVerdict last) {
     return (long) ENTRY_BYTES + id.length() + last.reason().length();
   }
 
   // A verdict outlives its eviction in the stored record. If every suspicion were admitted, one
   // network fault would enlarge the records of a whole fleet.
-  private static boolean displaces(PastVerdict next, PastVerdict oldest) {
+  private static boolean displaces(LastVerdict next, LastVerdict oldest) {
     return next.verdict() == Verdict.DEAD
         || next.atEpochMillis() - oldest.atEpochMillis() > RECENT_MILLIS;
   }
 
   private boolean remove(String id) {
-    PastVerdict last = verdicts.remove(id);
+    LastVerdict last = verdicts.remove(id);
     bytes -= last == null ? 0 : bytesOf(id, last);
     return last != null;
   }

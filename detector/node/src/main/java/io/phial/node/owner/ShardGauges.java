@@ -2,12 +2,12 @@ package io.phial.node.owner;
 
 import io.phial.Verdict;
 import io.phial.core.blind.BlindCause;
-import io.phial.core.blind.Blindness;
+import io.phial.core.blind.ProlongedBlindness;
 import io.phial.core.owner.Owner;
 import io.phial.core.shard.BeatStatistics;
 import io.phial.core.shard.Shard;
-import io.phial.node.events.UptimeRecorder.Blind;
-import io.phial.node.memory.Loop;
+import io.phial.node.availability.UptimeRecorder.Blind;
+import io.phial.node.eventloop.Loop;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -32,7 +32,7 @@ final class ShardGauges {
   volatile boolean hasJobsSeen;
 
   // These are updated every second.
-  volatile List<Blindness> blindnessSeen = List.of();
+  volatile List<ProlongedBlindness> blindnessSeen = List.of();
 
   /** The blind times that nobody has taken yet. */
   final Map<BlindCause, Blind> blindTimes = new ConcurrentHashMap<>();

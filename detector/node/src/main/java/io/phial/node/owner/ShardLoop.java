@@ -5,11 +5,11 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
 import io.phial.core.alert.FailureScan;
-import io.phial.core.health.ClientHealth;
+import io.phial.core.health.HealthEvaluator;
 import io.phial.core.owner.Owner;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
-import io.phial.node.memory.Loop;
+import io.phial.node.eventloop.Loop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Queue;
@@ -57,12 +57,12 @@ public final class ShardLoop {
   }
 
   private final ShardOptions options;
-  private final ShardHost host;
+  private final OwnerActions host;
   private final Owner owner;
   private final Shard shard;
-  private final ClientHealth health;
+  private final HealthEvaluator health;
   private final FailureScan failures;
-  private final LongSupplier horizon;
+  private final LongSupplier watermark;
   private final Loop loop;
   private final ShardGauges gauges;
   private final MpscArrayQueue<Task> inbox;
@@ -76,7 +76,7 @@ public final class ShardLoop {
   private long sweptNanos;
 
   /** The time up to which all reports have been applied. */
-  private long horizonNanos;
+  private long watermarkNanos;
 
   /** When a later horizon was queued behind the reports, or null if none is waiting there. */
   private volatile @Nullable Long markedNanos;
@@ -90,21 +90,21 @@ public final class ShardLoop {
   /**
    * Creates the loop without starting it.
    *
-   * @param horizon returns the time up to which all reports have been queued
+   * @param watermark returns the time up to which all reports have been queued
    */
   ShardLoop(
       Loop loop,
       ShardOptions options,
       int queueMax,
-      Function<ShardLoop, ShardHost> hosts,
-      LongSupplier horizon,
+      Function<ShardLoop, OwnerActions> hosts,
+      LongSupplier watermark,
       MeterRegistry meters) {
     this.loop = loop;
     this.gauges = new ShardGauges(loop);
     sweptNanos = loop.nowNanos();
-    horizonNanos = sweptNanos;
+    watermarkNanos = sweptNanos;
     this.options = options;
-    this.horizon = horizon;
+    this.watermark = watermark;
     this.inbox = new MpscArrayQueue<>(queueMax);
     this.overflow = meters.counter("phial.shard.inbox.overflow");
     this.host = hosts.apply(this);
@@ -150,7 +150,7 @@ public final class ShardLoop {
   }
 
   /** Returns the health of the clients. */
-  public ClientHealth health() {
+  public HealthEvaluator health() {
     return health;
   }
 
@@ -349,15 +349,15 @@ public final class ShardLoop {
   }
 
   /** Follows the routing's horizon. While tasks wait, it goes through their queues behind them. */
-  private void followHorizon(long nowNanos) {
-    long nextNanos = horizon.getAsLong();
+  private void followWatermark(long nowNanos) {
+    long nextNanos = watermark.getAsLong();
     if (commands.isEmpty() && inbox.isEmpty()) {
-      horizonNanos = nextNanos;
+      watermarkNanos = nextNanos;
     } else if (markedNanos == null) {
       markedNanos = nowNanos;
       Task mark =
           (own, now) -> {
-            horizonNanos = nextNanos;
+            watermarkNanos = nextNanos;
             markedNanos = null;
           };
       command((own, now) -> queueBehindReports(mark));
@@ -374,9 +374,9 @@ public final class ShardLoop {
   /** Judges the clients that are due. Reports that still wait are blind time. Shard thread only. */
   void tick() {
     long nowNanos = loop.nowNanos();
-    followHorizon(nowNanos);
+    followWatermark(nowNanos);
     BooleanSupplier hasTime = () -> loop.nowNanos() - nowNanos < SLICE_NANOS;
-    run((clients, now) -> owner.onTick(now - horizonNanos, now, hasTime), nowNanos);
+    run((clients, now) -> owner.onTick(now - watermarkNanos, now, hasTime), nowNanos);
     gauges.onTick(owner);
     if (nowNanos - sweptNanos > SWEEP_NANOS) {
       sweptNanos = nowNanos;

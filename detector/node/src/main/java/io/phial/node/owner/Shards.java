@@ -6,24 +6,24 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Verdict;
 import io.phial.common.FairShares;
-import io.phial.core.blind.Blindness;
-import io.phial.core.health.ClientHealth;
-import io.phial.core.limits.Admission;
-import io.phial.core.memory.Row;
+import io.phial.core.blind.ProlongedBlindness;
+import io.phial.core.health.HealthEvaluator;
+import io.phial.core.overload.AdmissionControl;
 import io.phial.core.owner.Owner;
 import io.phial.core.placement.Slots;
+import io.phial.core.record.ServiceState;
+import io.phial.core.replication.Row;
 import io.phial.core.report.Message;
 import io.phial.core.report.Reply.Refused;
-import io.phial.core.saved.ServiceState;
 import io.phial.core.shard.BeatStatistics;
 import io.phial.core.shard.ClientTraces;
 import io.phial.core.shard.ShardOptions;
 import io.phial.core.spec.Profiles;
+import io.phial.node.availability.UptimeRecorder.Blind;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
-import io.phial.node.events.UptimeRecorder.Blind;
+import io.phial.node.eventloop.Loop;
 import io.phial.node.events.VerdictEvent;
-import io.phial.node.memory.Loop;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.SessionMasterSecret;
 import io.vertx.core.Future;
@@ -49,8 +49,8 @@ public final class Shards {
   private final Profiles profiles;
   private final long heapBytes;
 
-  private final IdQuotas quotas;
-  private final Admission admission;
+  private final ClientQuotas quotas;
+  private final AdmissionControl admission;
   private final Counter deferred;
 
   /** What the shards need from the rest of the node. Called on their threads. */
@@ -59,7 +59,7 @@ public final class Shards {
     void send(String node, Message message);
 
     /** Returns the time up to which all reports for this node have been queued. */
-    long horizonNanos();
+    long watermarkNanos();
 
     /** Publishes a verdict that is not a handover. */
     void publish(VerdictEvent event, boolean isPartial);
@@ -102,9 +102,9 @@ public final class Shards {
     NodeConfig.Clients limits = config.clients();
     long now = machine.loops.get(0).nowNanos();
     this.deferred = meters.counter("phial.registrations.deferred");
-    this.admission = new Admission(limits.tenantsMax(), now);
+    this.admission = new AdmissionControl(limits.tenantsMax(), now);
     NodeServiceCounts services = new NodeServiceCounts();
-    quotas = new IdQuotas(options.clientsMax(), machine.random.nextLong(), meters);
+    quotas = new ClientQuotas(options.clientsMax(), machine.random.nextLong(), meters);
     int traced = (int) Math.min(TRACED_MAX, heapBytes / 16 / ClientTraces.BYTES_MAX) / count;
     for (Loop thread : machine.loops) {
       ShardLoop shard =
@@ -113,9 +113,9 @@ public final class Shards {
               options,
               config.clients().queueMax(),
               loop ->
-                  new ShardHost(
+                  new OwnerActions(
                       config.node().id(), machine, loop, quotas.forShard(), this, outputs, meters),
-              outputs::horizonNanos,
+              outputs::watermarkNanos,
               meters);
       shard.shard().traces().enable(traced, TRACED_ON_REQUEST_MAX);
       shard.gauges().watchLoad(config.clients().busyMax());
@@ -127,7 +127,7 @@ public final class Shards {
   }
 
   /** Returns what decides how many clients may register. */
-  public Admission admission() {
+  public AdmissionControl admission() {
     return admission;
   }
 
@@ -188,7 +188,7 @@ public final class Shards {
   }
 
   /** Returns the blind time that the shards reported at most a second ago. */
-  public List<Blindness> blindness() {
+  public List<ProlongedBlindness> blindness() {
     return shards.stream().flatMap(shard -> shard.gauges().blindnessSeen.stream()).toList();
   }
 
@@ -204,7 +204,7 @@ public final class Shards {
   /** Returns some of the clients that keep restarting, up to a second old. Thread-safe. */
   public List<String> restarting() {
     var all = shards.stream().flatMap(shard -> shard.health().restarting().stream()).toList();
-    return FairShares.keep(all, ClientIds::tenant, ClientHealth.RESTARTING_MAX);
+    return FairShares.keep(all, ClientIds::tenant, HealthEvaluator.RESTARTING_MAX);
   }
 
   /** Returns the size of the heap that the limits are derived from. */
@@ -301,8 +301,10 @@ public final class Shards {
 
   private void meter(MeterRegistry meters) {
     meterVerdicts(meters);
-    Gauge.builder("phial.registrations.waiting", admission, Admission::waiting).register(meters);
-    Gauge.builder("phial.registrations.rate.max", admission, Admission::rate).register(meters);
+    Gauge.builder("phial.registrations.waiting", admission, AdmissionControl::waiting)
+        .register(meters);
+    Gauge.builder("phial.registrations.rate.max", admission, AdmissionControl::rate)
+        .register(meters);
     Gauge.builder("phial.clients.restarting", this, c -> c.restarting().size()).register(meters);
     Gauge.builder("phial.clients", this, Shards::size).register(meters);
     Gauge.builder(

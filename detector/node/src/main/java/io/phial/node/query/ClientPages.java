@@ -5,15 +5,15 @@ import io.phial.Verdict;
 import io.phial.core.PayloadText;
 import io.phial.core.health.Health;
 import io.phial.core.placement.Slots;
+import io.phial.core.record.Evidence;
 import io.phial.core.report.ConnectionDetails;
-import io.phial.core.saved.Evidence;
 import io.phial.core.shard.ClientSnapshot;
 import io.phial.core.shard.Shard;
 import io.phial.core.spec.ClientSpec;
-import io.phial.node.api.ClientRow;
-import io.phial.node.api.ClientsAnswer;
+import io.phial.node.api.ClientJson;
 import io.phial.node.api.ClientsQuery;
-import io.phial.node.api.GroupsAnswer;
+import io.phial.node.api.ClientsResponse;
+import io.phial.node.api.GroupsResponse;
 import io.phial.node.owner.LatestPayloads;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
@@ -57,27 +57,27 @@ final class ClientPages implements GroupScan.Source {
   }
 
   /** Returns one page, sorted by id. Fails if a shard is overloaded. */
-  Future<Part<ClientsAnswer>> page(ClientsQuery query) {
+  Future<PartialResult<ClientsResponse>> page(ClientsQuery query) {
     List<Search> searches =
         clients.all().stream().map(shard -> new Search(shard, query, null)).toList();
     return run(searches).compose(slots -> rows(query, searches, slots));
   }
 
   @Override
-  public Future<Part<GroupsAnswer>> count(GroupTally.Query wanted) {
+  public Future<PartialResult<GroupsResponse>> count(GroupCounts.Query wanted) {
     ClientsQuery query = new ClientsQuery(null, 0, "", true, wanted.prefix(), wanted.readable());
-    List<GroupTally> tallies = new ArrayList<>();
+    List<GroupCounts> tallies = new ArrayList<>();
     List<Search> searches = new ArrayList<>();
     for (ShardLoop shard : clients.all()) {
-      GroupTally tally = new GroupTally(wanted);
+      GroupCounts tally = new GroupCounts(wanted);
       tallies.add(tally);
       searches.add(new Search(shard, query, tally));
     }
     return run(searches)
         .map(
             slots -> {
-              var answers = tallies.stream().map(GroupTally::answer).toList();
-              return new Part<>(GroupsAnswer.sum(answers, false, wanted.limit()), slots);
+              var answers = tallies.stream().map(GroupCounts::answer).toList();
+              return new PartialResult<>(GroupsResponse.sum(answers, false, wanted.limit()), slots);
             });
   }
 
@@ -91,7 +91,7 @@ final class ClientPages implements GroupScan.Source {
     return clients.loadedSlots();
   }
 
-  private Future<Part<ClientsAnswer>> rows(
+  private Future<PartialResult<ClientsResponse>> rows(
       ClientsQuery query, List<Search> searches, int slotsSearched) {
     List<String> ids =
         searches.stream()
@@ -99,19 +99,21 @@ final class ClientPages implements GroupScan.Source {
             .sorted()
             .limit(roomOf(query))
             .toList();
-    List<Rows> parts = clients.all().stream().map(shard -> new Rows(shard, query, ids)).toList();
+    List<JsonBuilder> parts =
+        clients.all().stream().map(shard -> new JsonBuilder(shard, query, ids)).toList();
     long total = searches.stream().mapToLong(search -> search.total).sum();
     return run(parts)
         .map(
             slots -> {
-              List<ClientRow> rows =
+              List<ClientJson> rows =
                   parts.stream()
                       .flatMap(part -> part.made.stream())
-                      .sorted(Comparator.comparing(ClientRow::id))
+                      .sorted(Comparator.comparing(ClientJson::id))
                       .limit(query.limit())
                       .toList();
-              return new Part<>(
-                  new ClientsAnswer(total, false, rows), Shards.steadySlots(slotsSearched, slots));
+              return new PartialResult<>(
+                  new ClientsResponse(total, false, rows),
+                  Shards.steadySlots(slotsSearched, slots));
             });
   }
 
@@ -120,15 +122,15 @@ final class ClientPages implements GroupScan.Source {
   }
 
   /** Work that runs in chunks on a shard's thread. */
-  private interface Stretches {
+  private interface ChunkedTask {
     /** Runs the next chunk and returns whether more remain. */
     boolean next(long nowNanos);
   }
 
   /** Runs one piece of work on each shard, and returns how many slots were loaded throughout. */
-  private Future<Integer> run(List<? extends Stretches> byShard) {
+  private Future<Integer> run(List<? extends ChunkedTask> byShard) {
     List<Future<Integer>> ends = new ArrayList<>();
-    for (Stretches work : byShard) {
+    for (ChunkedTask work : byShard) {
       ShardLoop shard = clients.all().get(ends.size());
       Promise<Integer> end = Promise.promise();
       ends.add(end.future());
@@ -141,7 +143,7 @@ final class ClientPages implements GroupScan.Source {
   }
 
   private static void step(
-      ShardLoop shard, Stretches work, int slotsSoFar, Promise<Integer> end, long nowNanos) {
+      ShardLoop shard, ChunkedTask work, int slotsSoFar, Promise<Integer> end, long nowNanos) {
     int slots = Shards.steadySlots(slotsSoFar, shard.owner().loadedSlots());
     try {
       if (work.next(nowNanos)) {
@@ -155,7 +157,7 @@ final class ClientPages implements GroupScan.Source {
   }
 
   /** Finds a bounded number of the lowest ids after the previous page, and counts all matches. */
-  private static final class Search implements Stretches {
+  private static final class Search implements ChunkedTask {
     private final ShardLoop shard;
     private final ClientsQuery query;
     // A set, because the scan can see a client twice if it moves to another row.
@@ -163,12 +165,12 @@ final class ClientPages implements GroupScan.Source {
     private final byte[] start;
     private final byte[] part;
     private final byte[][] readableStarts;
-    private final @Nullable GroupTally tally;
+    private final @Nullable GroupCounts tally;
     private int bound = Integer.MAX_VALUE;
     private long total;
     private int idsRead;
 
-    Search(ShardLoop shard, ClientsQuery query, @Nullable GroupTally tally) {
+    Search(ShardLoop shard, ClientsQuery query, @Nullable GroupCounts tally) {
       this.shard = shard;
       this.query = query;
       this.start = startOf(query.prefix());
@@ -239,14 +241,14 @@ final class ClientPages implements GroupScan.Source {
   }
 
   /** Builds the rows for a shard's ids, skipping clients that are gone or no longer match. */
-  private final class Rows implements Stretches {
+  private final class JsonBuilder implements ChunkedTask {
     private final ShardLoop shard;
     private final ClientsQuery query;
     private final List<String> ids;
-    private final List<ClientRow> made = new ArrayList<>();
+    private final List<ClientJson> made = new ArrayList<>();
     private int done;
 
-    Rows(ShardLoop shard, ClientsQuery query, List<String> all) {
+    JsonBuilder(ShardLoop shard, ClientsQuery query, List<String> all) {
       this.shard = shard;
       this.query = query;
       this.ids = all.stream().filter(id -> clients.ofId(id) == shard).toList();
@@ -266,7 +268,7 @@ final class ClientPages implements GroupScan.Source {
   }
 
   /** Returns everything this node knows about a client. Shard thread only. */
-  ClientRow rowOf(ShardLoop shard, int row, boolean isPartial, long nowNanos) {
+  ClientJson rowOf(ShardLoop shard, int row, boolean isPartial, long nowNanos) {
     ClientSnapshot client = shard.shard().snapshot(row, nowNanos);
     String id = client.spec().id();
     ConnectionDetails connection = shard.owner().connection(row);
@@ -287,8 +289,8 @@ final class ClientPages implements GroupScan.Source {
     }
     boolean hasPayload = latest != null && latest.bytes().length > 0;
     Health health = shard.health().of(row, id, nowNanos);
-    ClientRow judged =
-        ClientRow.of(
+    ClientJson judged =
+        ClientJson.of(
             client,
             selfId,
             Slots.slotOf(id),

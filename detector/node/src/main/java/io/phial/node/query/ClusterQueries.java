@@ -8,27 +8,27 @@ import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.NodeInfo;
-import io.phial.node.api.ClientRow;
-import io.phial.node.api.ClientsAnswer;
+import io.phial.node.api.ClientJson;
 import io.phial.node.api.ClientsQuery;
-import io.phial.node.api.GroupsAnswer;
+import io.phial.node.api.ClientsResponse;
+import io.phial.node.api.GroupsResponse;
 import io.phial.node.api.HealthReport;
 import io.phial.node.api.Json;
+import io.phial.node.api.NodeJson;
 import io.phial.node.api.NodeQueries;
-import io.phial.node.api.NodeRow;
-import io.phial.node.api.NodesAnswer;
-import io.phial.node.api.SummaryAnswer;
-import io.phial.node.api.TraceAnswer;
-import io.phial.node.api.ViewAnswer;
+import io.phial.node.api.NodesResponse;
+import io.phial.node.api.SummaryResponse;
+import io.phial.node.api.TraceResponse;
+import io.phial.node.api.ViewResponse;
 import io.phial.node.auth.Rights;
-import io.phial.node.disk.SavedNodeState;
+import io.phial.node.cluster.ClusterBackend;
+import io.phial.node.cluster.NodeBus;
+import io.phial.node.cluster.ViewStore;
+import io.phial.node.database.NodeStateTables;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
-import io.phial.node.store.ClusterBackend;
-import io.phial.node.store.ClusterStore;
-import io.phial.node.store.NodeBus;
 import io.phial.node.view.SlotOwners;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -58,8 +58,8 @@ public final class ClusterQueries implements NodeQueries {
   private static final String CLIENTS = "clients";
   private static final String CLIENT = "client";
   static final Duration PEER_TIMEOUT = Duration.ofSeconds(1);
-  private static final Part<ClientsAnswer> UNANSWERED =
-      new Part<>(new ClientsAnswer(0, true, List.of()), 0);
+  private static final PartialResult<ClientsResponse> UNANSWERED =
+      new PartialResult<>(new ClientsResponse(0, true, List.of()), 0);
 
   /** Larger pages are encoded, decoded and merged on a worker thread. */
   private static final int ROWS_ON_LOOP_MAX = 128;
@@ -72,10 +72,10 @@ public final class ClusterQueries implements NodeQueries {
   private final ClusterSummary summary;
   private final TraceQueries traces;
   private final PrefixCounts prefixCounts;
-  private final ClusterStore store;
+  private final ViewStore store;
   private final NodeBus bus;
   private final MembershipSource members;
-  private final Supplier<SavedNodeState> memory;
+  private final Supplier<NodeStateTables> replicatedStore;
   private final Supplier<List<String>> problems;
 
   /**
@@ -91,7 +91,7 @@ public final class ClusterQueries implements NodeQueries {
       Shards clients,
       ClusterBackend cluster,
       MembershipSource members,
-      Supplier<SavedNodeState> memory,
+      Supplier<NodeStateTables> replicatedStore,
       Supplier<List<String>> problems) {
     this.vertx = vertx;
     this.slotOwners = slotOwners;
@@ -100,7 +100,7 @@ public final class ClusterQueries implements NodeQueries {
     this.store = cluster.store();
     this.bus = cluster.bus();
     this.members = members;
-    this.memory = memory;
+    this.replicatedStore = replicatedStore;
     this.problems = problems;
     String selfId = slotOwners.selfId();
     this.prefixCounts = new PrefixCounts(this, selfId, bus);
@@ -127,7 +127,7 @@ public final class ClusterQueries implements NodeQueries {
   }
 
   private static Future<Buffer> told(Found found) {
-    ClientRow row = found.row();
+    ClientJson row = found.row();
     if (row == null && !found.isWhole()) {
       return Future.failedFuture("takeover still in progress");
     }
@@ -135,16 +135,16 @@ public final class ClusterQueries implements NodeQueries {
   }
 
   @Override
-  public Future<NodesAnswer> nodes() {
+  public Future<NodesResponse> nodes() {
     View view = slotOwners.view();
     int[] slots = slotCounts(view);
-    List<NodeRow> rows = new ArrayList<>();
+    List<NodeJson> rows = new ArrayList<>();
     for (PeerStatus member : members.all().members()) {
-      rows.add(NodeRow.of(member, slotsOf(view, slots, member.node().id())));
+      rows.add(NodeJson.of(member, slotsOf(view, slots, member.node().id())));
     }
     addRemembered(rows);
     return Future.succeededFuture(
-        new NodesAnswer(
+        new NodesResponse(
             slotOwners.selfId(),
             slotOwners.epoch(),
             slotOwners.formatLevel(),
@@ -154,19 +154,19 @@ public final class ClusterQueries implements NodeQueries {
   }
 
   @Override
-  public Future<SummaryAnswer> summary(Rights rights) {
-    Future<SummaryAnswer> whole = summary.get(System.nanoTime());
+  public Future<SummaryResponse> summary(Rights rights) {
+    Future<SummaryResponse> whole = summary.get(System.nanoTime());
     return rights.mayReadAll() ? whole : prefixCounts.narrow(whole, rights);
   }
 
   @Override
-  public Future<GroupsAnswer> groups(String prefix, int limit, Rights rights) {
-    var query = new GroupTally.Query(prefix, rights.read(), limit == 0 ? Set.of() : null, false);
+  public Future<GroupsResponse> groups(String prefix, int limit, Rights rights) {
+    var query = new GroupCounts.Query(prefix, rights.read(), limit == 0 ? Set.of() : null, false);
     return prefixCounts.groups(query, limit);
   }
 
   @Override
-  public Future<Optional<TraceAnswer>> trace(String id) {
+  public Future<Optional<TraceResponse>> trace(String id) {
     return client(id, false)
         .compose(row -> row.map(traces::of).orElse(Future.succeededFuture(Optional.empty())));
   }
@@ -186,32 +186,32 @@ public final class ClusterQueries implements NodeQueries {
   }
 
   /** Adds saved nodes that have not been seen since the cluster restarted. */
-  private void addRemembered(List<NodeRow> rows) {
-    Set<String> present = rows.stream().map(NodeRow::id).collect(Collectors.toSet());
-    for (SavedNodeState.Row row : memory.get().nodes()) {
+  private void addRemembered(List<NodeJson> rows) {
+    Set<String> present = rows.stream().map(NodeJson::id).collect(Collectors.toSet());
+    for (NodeStateTables.SavedNode row : replicatedStore.get().nodes()) {
       if (!present.contains(row.node().id())) {
         boolean over =
             row.state().equals(PeerState.DEAD.name()) || row.state().equals(PeerState.LEFT.name());
         String state = over ? row.state() : VerdictEvent.UNKNOWN;
-        rows.add(NodeRow.remembered(row.node(), state, row.incarnation()));
+        rows.add(NodeJson.remembered(row.node(), state, row.incarnation()));
       }
     }
-    rows.sort(Comparator.comparing(NodeRow::id));
+    rows.sort(Comparator.comparing(NodeJson::id));
   }
 
   @Override
-  public ViewAnswer view() {
+  public ViewResponse view() {
     View view = slotOwners.view();
     boolean partial = isViewPartial();
     if (view == null) {
-      return new ViewAnswer(0, partial, List.of(), List.of());
+      return new ViewResponse(0, partial, List.of(), List.of());
     }
     List<Integer> owners = new ArrayList<>(view.owners().length);
     for (short owner : view.owners()) {
       owners.add((int) owner);
     }
     List<String> nodes = view.nodes().stream().map(NodeInfo::id).toList();
-    return new ViewAnswer(view.epoch(), partial, nodes, owners);
+    return new ViewResponse(view.epoch(), partial, nodes, owners);
   }
 
   private boolean isViewPartial() {
@@ -249,27 +249,30 @@ public final class ClusterQueries implements NodeQueries {
   }
 
   @Override
-  public Future<ClientsAnswer> clients(ClientsQuery query) {
+  public Future<ClientsResponse> clients(ClientsQuery query) {
     if (query.local()) {
       return pages.page(query).map(this::ownPage);
     }
-    List<Future<Part<ClientsAnswer>>> parts = new ArrayList<>(List.of(pages.page(query)));
+    List<Future<PartialResult<ClientsResponse>>> parts =
+        new ArrayList<>(List.of(pages.page(query)));
     Buffer question = Buffer.buffer(Json.encode(query.asLocal()));
     for (String peer : peers()) {
       parts.add(
           bus.request(peer, CLIENTS, question, PEER_TIMEOUT)
-              .compose(body -> work(query.limit(), () -> Part.decode(body, ClientsAnswer.class)))
+              .compose(
+                  body ->
+                      work(query.limit(), () -> PartialResult.decode(body, ClientsResponse.class)))
               .otherwise(UNANSWERED));
     }
     return Future.join(parts).compose(done -> work(query.limit(), () -> merge(query, done.list())));
   }
 
   /** This node's own list is partial unless it covers all of this node's slots. */
-  private ClientsAnswer ownPage(Part<ClientsAnswer> part) {
+  private ClientsResponse ownPage(PartialResult<ClientsResponse> part) {
     View view = slotOwners.view();
     boolean isPartial =
         view == null || part.slots() != slotsOf(view, slotCounts(view), slotOwners.selfId());
-    return new ClientsAnswer(part.value().total(), isPartial, part.value().clients());
+    return new ClientsResponse(part.value().total(), isPartial, part.value().clients());
   }
 
   /** Runs a task inline for a small page, or on a worker for a large one. */
@@ -285,14 +288,14 @@ public final class ClusterQueries implements NodeQueries {
   }
 
   // A moving client can briefly appear on two nodes. The node with the latest beat wins.
-  private ClientsAnswer merge(ClientsQuery query, List<Part<ClientsAnswer>> parts) {
-    TreeMap<String, ClientRow> rows = new TreeMap<>();
+  private ClientsResponse merge(ClientsQuery query, List<PartialResult<ClientsResponse>> parts) {
+    TreeMap<String, ClientJson> rows = new TreeMap<>();
     long total = 0;
     long doubles = 0;
-    for (Part<ClientsAnswer> part : parts) {
+    for (PartialResult<ClientsResponse> part : parts) {
       total += part.value().total();
-      for (ClientRow row : part.value().clients()) {
-        ClientRow other = rows.get(row.id());
+      for (ClientJson row : part.value().clients()) {
+        ClientJson other = rows.get(row.id());
         if (other != null) {
           doubles++;
         }
@@ -301,14 +304,14 @@ public final class ClusterQueries implements NodeQueries {
         }
       }
     }
-    return new ClientsAnswer(
+    return new ClientsResponse(
         total - doubles,
-        isPartial(parts, Part::slots),
+        isPartial(parts, PartialResult::slots),
         rows.values().stream().limit(query.limit()).toList());
   }
 
   @Override
-  public Future<Optional<ClientRow>> client(String id, boolean local) {
+  public Future<Optional<ClientJson>> client(String id, boolean local) {
     return (local ? localClient(id) : find(id))
         .compose(
             found ->
@@ -323,7 +326,7 @@ public final class ClusterQueries implements NodeQueries {
    * @param row null if no responding node knows the client
    * @param isWhole false if a node that may have better information did not respond
    */
-  record Found(@Nullable ClientRow row, boolean isWhole) {
+  record Found(@Nullable ClientJson row, boolean isWhole) {
     private static final Found UNANSWERED = new Found(null, false);
   }
 
@@ -345,7 +348,7 @@ public final class ClusterQueries implements NodeQueries {
   }
 
   // After a partition, another node may have heard a client that is DEAD or LEFT here.
-  private static boolean isOver(ClientRow row) {
+  private static boolean isOver(ClientJson row) {
     return row.verdict().equals(Verdict.DEAD.name()) || row.verdict().equals(Verdict.LEFT.name());
   }
 
@@ -363,15 +366,15 @@ public final class ClusterQueries implements NodeQueries {
 
   private static Found found(Buffer body) {
     return new Found(
-        body.length() == 0 ? null : Json.decode(body.getBytes(), ClientRow.class), true);
+        body.length() == 0 ? null : Json.decode(body.getBytes(), ClientJson.class), true);
   }
 
   /** Picks the answer with the latest beat. ALIVE is conclusive even if answers are missing. */
   private static Found best(List<Found> answers) {
-    ClientRow best = null;
+    ClientJson best = null;
     boolean isWhole = true;
     for (Found answer : answers) {
-      ClientRow row = answer.row();
+      ClientJson row = answer.row();
       isWhole &= answer.isWhole();
       if (row != null && (best == null || row.silenceMs() < best.silenceMs())) {
         best = row;

@@ -1,7 +1,7 @@
 package io.phial.node.query;
 
 import io.phial.Verdict;
-import io.phial.node.api.ClientRow;
+import io.phial.node.api.ClientJson;
 import io.phial.node.api.ClientsQuery;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.StatusFeed;
@@ -45,26 +45,26 @@ public final class ClusterStatusFeed implements StatusFeed {
   }
 
   @Override
-  public Future<Present> page(String after, int limit) {
+  public Future<Statuses> page(String after, int limit) {
     return present(new ClientsQuery(null, limit, after, false));
   }
 
   @Override
-  public Future<Present> dead(String after, int limit) {
+  public Future<Statuses> dead(String after, int limit) {
     return present(new ClientsQuery(Verdict.DEAD, limit, after, false));
   }
 
-  private Future<Present> present(ClientsQuery query) {
+  private Future<Statuses> present(ClientsQuery query) {
     return queries
         .clients(query)
         .map(
             answer ->
-                new Present(
+                new Statuses(
                     answer.clients().stream().map(ClusterStatusFeed::status).toList(),
                     !answer.partial()));
   }
 
-  private static Status status(ClientRow row) {
+  private static Status status(ClientJson row) {
     return new Status(row.id(), row.verdict(), row.phi(), row.reason());
   }
 }

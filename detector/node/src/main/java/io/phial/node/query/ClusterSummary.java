@@ -3,10 +3,10 @@ package io.phial.node.query;
 import io.phial.Verdict;
 import io.phial.core.shard.BeatStatistics;
 import io.phial.node.api.Json;
-import io.phial.node.api.NodeRow;
-import io.phial.node.api.NodesAnswer;
-import io.phial.node.api.SummaryAnswer;
-import io.phial.node.store.NodeBus;
+import io.phial.node.api.NodeJson;
+import io.phial.node.api.NodesResponse;
+import io.phial.node.api.SummaryResponse;
+import io.phial.node.cluster.NodeBus;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
@@ -46,7 +46,7 @@ final class ClusterSummary {
   private final ClusterQueries queries;
   private final Supplier<NodeReport> ownReport;
   private final Map<String, Received> received = new ConcurrentHashMap<>();
-  private @Nullable Future<SummaryAnswer> round;
+  private @Nullable Future<SummaryResponse> round;
   private long roundNanos;
 
   ClusterSummary(
@@ -67,7 +67,7 @@ final class ClusterSummary {
                 : request(body.toString(StandardCharsets.UTF_8), ""));
   }
 
-  synchronized Future<SummaryAnswer> get(long nowNanos) {
+  synchronized Future<SummaryResponse> get(long nowNanos) {
     if (round == null || (round.isComplete() && nowNanos - roundNanos > SHARED_NANOS)) {
       roundNanos = nowNanos;
       List<String> peers = queries.peers();
@@ -112,7 +112,7 @@ final class ClusterSummary {
     return bus.request(peer, OPERATION, Buffer.buffer(target), REPLY_TIMEOUT);
   }
 
-  private SummaryAnswer summarize(NodesAnswer known) {
+  private SummaryResponse summarize(NodesResponse known) {
     Map<String, NodeReport> reports = new HashMap<>();
     received.forEach((id, reply) -> reports.put(id, reply.report()));
     reports.put(known.self(), ownReport.get());
@@ -124,14 +124,14 @@ final class ClusterSummary {
       statistics = statistics.plus(report.statistics());
       beatsPerSecond += report.beatsPerSecond();
     }
-    return new SummaryAnswer(
+    return new SummaryResponse(
         System.currentTimeMillis(),
         known.self(),
         clusterName,
         queries.isPartial(reports.values(), NodeReport::slots),
         clients,
         beatsPerSecond,
-        SummaryAnswer.Mistakes.of(statistics),
+        SummaryResponse.Mistakes.of(statistics),
         known.nodes().stream().map(row -> node(row, reports.get(row.id()))).toList(),
         List.of(),
         reports.values().stream()
@@ -141,8 +141,8 @@ final class ClusterSummary {
             .toList());
   }
 
-  private static SummaryAnswer.Node node(NodeRow row, @Nullable NodeReport report) {
-    return new SummaryAnswer.Node(
+  private static SummaryResponse.Node node(NodeJson row, @Nullable NodeReport report) {
+    return new SummaryResponse.Node(
         row.id(),
         row.state(),
         row.reason(),

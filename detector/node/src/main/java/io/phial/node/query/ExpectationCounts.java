@@ -4,17 +4,17 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.phial.core.shard.Shard;
-import io.phial.node.api.ExpectationsAnswer;
-import io.phial.node.api.GroupsAnswer;
+import io.phial.node.admin.CertificateExpiries;
+import io.phial.node.admin.Expectations;
+import io.phial.node.api.ExpectationsResponse;
+import io.phial.node.api.GroupsResponse;
 import io.phial.node.api.Json;
 import io.phial.node.auth.Rights;
+import io.phial.node.cluster.NodeBus;
+import io.phial.node.config.ControllerStatus;
 import io.phial.node.config.Expectation;
-import io.phial.node.config.Management;
-import io.phial.node.expect.Certificates;
-import io.phial.node.expect.Expectations;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
-import io.phial.node.store.NodeBus;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -61,7 +61,7 @@ public final class ExpectationCounts {
   }
 
   private final Expectations table;
-  private final Certificates certificates;
+  private final CertificateExpiries certificates;
   private final Shards shards;
   private final ClusterQueries queries;
   private final NodeBus bus;
@@ -77,7 +77,7 @@ public final class ExpectationCounts {
 
   private final class Rounds {
     final boolean isOnlyGroups;
-    @Nullable Future<ExpectationsAnswer> last;
+    @Nullable Future<ExpectationsResponse> last;
     long version;
     long lastNanos;
     Map<String, Long> complete = Map.of();
@@ -95,7 +95,7 @@ public final class ExpectationCounts {
   /** Creates the counter without starting it. */
   public ExpectationCounts(
       Expectations table,
-      Certificates certificates,
+      CertificateExpiries certificates,
       Shards shards,
       ClusterQueries queries,
       NodeBus bus,
@@ -121,18 +121,18 @@ public final class ExpectationCounts {
   /**
    * Counts in the whole cluster. Requests that arrive close together share a round. Never fails.
    */
-  public Future<ExpectationsAnswer> get() {
+  public Future<ExpectationsResponse> get() {
     return get(ofAll);
   }
 
   /** As {@link #get}, without the single clients. */
-  public Future<ExpectationsAnswer> ofGroups() {
+  public Future<ExpectationsResponse> ofGroups() {
     return get(ofGroups);
   }
 
-  private synchronized Future<ExpectationsAnswer> get(Rounds rounds) {
+  private synchronized Future<ExpectationsResponse> get(Rounds rounds) {
     long nowNanos = System.nanoTime();
-    Future<ExpectationsAnswer> round = rounds.last;
+    Future<ExpectationsResponse> round = rounds.last;
     if (round == null
         || (round.isComplete() && nowNanos - rounds.lastNanos > SHARED_NANOS)
         || rounds.version != table.version()) {
@@ -181,7 +181,7 @@ public final class ExpectationCounts {
         .otherwise(Counts.MISSING);
   }
 
-  private synchronized ExpectationsAnswer sum(
+  private synchronized ExpectationsResponse sum(
       Rounds rounds, List<Expectation> all, List<Counts> nodes) {
     boolean isPartial =
         table.mayBeOutdated() || (!all.isEmpty() && queries.isPartial(nodes, Counts::slots));
@@ -198,16 +198,18 @@ public final class ExpectationCounts {
     } else if (System.nanoTime() - rounds.completeNanos < BRIDGE_NANOS) {
       rounds.complete.forEach((key, live) -> counted.merge(key, live, Math::max));
     }
-    List<ExpectationsAnswer.Row> rows = new ArrayList<>();
+    List<ExpectationsResponse.ExpectationJson> rows = new ArrayList<>();
     Map<String, Long> series = new HashMap<>();
     for (Expectation one : all) {
-      Management management = one.management();
+      ControllerStatus management = one.management();
       long live =
           management != null && management.live() >= 0
               ? management.live()
               : counted.getOrDefault(one.text(), 0L);
       String source = table.isFromSettings(one.id()) ? "settings" : "api";
-      rows.add(ExpectationsAnswer.Row.of(one, live, source, certificates.endMillis(one.id())));
+      rows.add(
+          ExpectationsResponse.ExpectationJson.of(
+              one, live, source, certificates.endMillis(one.id())));
       if (one.isGroup()) {
         series.put(one.id(), live - one.min());
         if (!isPartial && live >= one.min()) {
@@ -224,7 +226,7 @@ public final class ExpectationCounts {
               .toList(),
           true);
     }
-    return new ExpectationsAnswer(isPartial, rows);
+    return new ExpectationsResponse(isPartial, rows);
   }
 
   private Future<Counts> local(List<Expectation> all) {
@@ -238,7 +240,7 @@ public final class ExpectationCounts {
             .filter(Expectation::isGroup)
             .collect(Collectors.toMap(Expectation::id, Expectation::text));
     if (!groups.isEmpty()) {
-      var query = new GroupTally.Query("", Rights.ALL.read(), groups.keySet(), true);
+      var query = new GroupCounts.Query("", Rights.ALL.read(), groups.keySet(), true);
       slots.add(scan.get(queries.pages, query).map(found -> copy(found, groups, live)));
     }
     return Future.all(slots)
@@ -252,7 +254,8 @@ public final class ExpectationCounts {
                     covered));
   }
 
-  private static int copy(Part<GroupsAnswer> from, Map<String, String> keys, Map<String, Long> to) {
+  private static int copy(
+      PartialResult<GroupsResponse> from, Map<String, String> keys, Map<String, Long> to) {
     from.value().groups().stream()
         .filter(group -> keys.containsKey(group.id()))
         .forEach(group -> to.put(keys.get(group.id()), group.live()));

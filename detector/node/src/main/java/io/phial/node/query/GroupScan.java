@@ -1,7 +1,7 @@
 package io.phial.node.query;
 
 import io.phial.common.Nanos;
-import io.phial.node.api.GroupsAnswer;
+import io.phial.node.api.GroupsResponse;
 import io.vertx.core.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +26,7 @@ final class GroupScan {
   /** The clients of a node. */
   interface Source {
     /** Counts them by group. */
-    Future<Part<GroupsAnswer>> count(GroupTally.Query query);
+    Future<PartialResult<GroupsResponse>> count(GroupCounts.Query query);
 
     /** Returns how many slots a scan would cover. The number may be a tick old. */
     int loadedSlots();
@@ -35,10 +35,10 @@ final class GroupScan {
     int size();
   }
 
-  private record Result(GroupTally.Query query, Part<GroupsAnswer> counts) {
+  private record Result(GroupCounts.Query query, PartialResult<GroupsResponse> counts) {
     /** The counts of another query may lack a group, so they cover no slot. */
-    Part<GroupsAnswer> as(GroupTally.Query wanted) {
-      return query.equals(wanted) ? counts : new Part<>(counts.value(), 0);
+    PartialResult<GroupsResponse> as(GroupCounts.Query wanted) {
+      return query.equals(wanted) ? counts : new PartialResult<>(counts.value(), 0);
     }
   }
 
@@ -47,7 +47,7 @@ final class GroupScan {
   private long validUntilNanos;
 
   /** Returns the counts. If the query has just changed, they may be those of the previous one. */
-  synchronized Future<Part<GroupsAnswer>> get(Source source, GroupTally.Query query) {
+  synchronized Future<PartialResult<GroupsResponse>> get(Source source, GroupCounts.Query query) {
     long overdueNanos = System.nanoTime() - validUntilNanos;
     boolean isOld =
         overdueNanos > 0

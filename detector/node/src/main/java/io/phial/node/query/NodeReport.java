@@ -4,7 +4,7 @@ import io.phial.Verdict;
 import io.phial.core.shard.BeatStatistics;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
-import io.phial.node.api.SummaryAnswer;
+import io.phial.node.api.SummaryResponse;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.owner.Shards;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ record NodeReport(
     BeatStatistics statistics,
     @Nullable String impaired,
     List<String> problems,
-    List<SummaryAnswer.Peer> peers,
+    List<SummaryResponse.Peer> peers,
     List<String> restarting,
     int slots) {
   // Rejects missing values, since a report may come from another node.
@@ -43,12 +43,12 @@ record NodeReport(
     }
     GossipLoop.Snapshot gossip = members.all();
     String reason = "this node has not joined the cluster yet";
-    List<SummaryAnswer.Peer> peers = new ArrayList<>();
+    List<SummaryResponse.Peer> peers = new ArrayList<>();
     for (PeerStatus member : gossip.members()) {
       if (member.node().id().equals(selfId)) {
         reason = member.reason();
       } else {
-        peers.add(SummaryAnswer.Peer.of(member));
+        peers.add(SummaryResponse.Peer.of(member));
       }
     }
     return new NodeReport(

@@ -2,13 +2,13 @@ package io.phial.node.query;
 
 import io.phial.Verdict;
 import io.phial.common.LruMap;
-import io.phial.node.api.GroupsAnswer;
-import io.phial.node.api.GroupsAnswer.Group;
+import io.phial.node.api.GroupsResponse;
+import io.phial.node.api.GroupsResponse.Group;
 import io.phial.node.api.Json;
-import io.phial.node.api.SummaryAnswer;
+import io.phial.node.api.SummaryResponse;
 import io.phial.node.auth.Rights;
-import io.phial.node.query.GroupTally.Query;
-import io.phial.node.store.NodeBus;
+import io.phial.node.cluster.NodeBus;
+import io.phial.node.query.GroupCounts.Query;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
@@ -43,29 +43,31 @@ final class PrefixCounts {
 
   void serve() {
     bus.serve(
-        OPERATION, body -> local(Json.decode(body.getBytes(), Query.class)).map(Part::encode));
+        OPERATION,
+        body -> local(Json.decode(body.getBytes(), Query.class)).map(PartialResult::encode));
   }
 
   /** Returns a summary with only the clients that the caller may read. */
-  Future<SummaryAnswer> narrow(Future<SummaryAnswer> whole, Rights rights) {
+  Future<SummaryResponse> narrow(Future<SummaryResponse> whole, Rights rights) {
     return ask(new Query("", rights.read(), Set.of(), false))
         .compose(
             parts -> {
               Map<String, Map<Verdict, Long>> counts = new HashMap<>();
               parts.forEach((node, part) -> counts.put(node, part.value().total().clients()));
-              boolean isPartial = queries.isPartial(parts.values(), Part::slots);
+              boolean isPartial = queries.isPartial(parts.values(), PartialResult::slots);
               return whole.map(answer -> answer.withOnly(counts, isPartial, rights::mayRead));
             });
   }
 
   /** Returns the worst groups of the whole cluster, at most {@code limit}. */
-  Future<GroupsAnswer> groups(Query query, int limit) {
+  Future<GroupsResponse> groups(Query query, int limit) {
     return ask(query)
         .compose(
             parts -> {
-              List<GroupsAnswer> all = parts.values().stream().map(Part::value).toList();
-              GroupsAnswer sum =
-                  GroupsAnswer.sum(all, queries.isPartial(parts.values(), Part::slots), limit);
+              List<GroupsResponse> all = parts.values().stream().map(PartialResult::value).toList();
+              GroupsResponse sum =
+                  GroupsResponse.sum(
+                      all, queries.isPartial(parts.values(), PartialResult::slots), limit);
               if (query.only() != null
                   || all.stream().allMatch(part -> part.rest().hasNoClients())) {
                 return Future.succeededFuture(sum);
@@ -75,24 +77,24 @@ final class PrefixCounts {
               Set<String> chosen = sum.groups().stream().map(Group::id).collect(Collectors.toSet());
               Query again = new Query(query.prefix(), query.readable(), chosen, false);
               return groups(again, limit)
-                  .map(exact -> GroupsAnswer.sum(List.of(exact), sum.partial(), limit));
+                  .map(exact -> GroupsResponse.sum(List.of(exact), sum.partial(), limit));
             });
   }
 
   /** Returns the answers of the nodes that gave one. */
-  private Future<Map<String, Part<GroupsAnswer>>> ask(Query query) {
-    Map<String, Part<GroupsAnswer>> answers = new ConcurrentHashMap<>();
+  private Future<Map<String, PartialResult<GroupsResponse>>> ask(Query query) {
+    Map<String, PartialResult<GroupsResponse>> answers = new ConcurrentHashMap<>();
     List<Future<?>> asked = new ArrayList<>();
     asked.add(local(query).map(own -> answers.put(self, own)));
     for (String peer : queries.peers()) {
       asked.add(
           bus.request(peer, OPERATION, Buffer.buffer(Json.encode(query)), PEER_TIMEOUT)
-              .map(body -> answers.put(peer, Part.decode(body, GroupsAnswer.class))));
+              .map(body -> answers.put(peer, PartialResult.decode(body, GroupsResponse.class))));
     }
     return Future.join(asked).otherwiseEmpty().map(answers);
   }
 
-  private synchronized Future<Part<GroupsAnswer>> local(Query query) {
+  private synchronized Future<PartialResult<GroupsResponse>> local(Query query) {
     Map<Query, GroupScan> scans = query.limit() == 0 ? totals : lists;
     return scans.computeIfAbsent(query, absent -> new GroupScan()).get(queries.pages, query);
   }

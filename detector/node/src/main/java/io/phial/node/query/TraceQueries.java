@@ -3,11 +3,11 @@ package io.phial.node.query;
 import io.phial.core.shard.ClientSnapshot;
 import io.phial.core.shard.Shard;
 import io.phial.core.spec.Profile;
-import io.phial.node.api.ClientRow;
+import io.phial.node.api.ClientJson;
 import io.phial.node.api.Json;
-import io.phial.node.api.TraceAnswer;
+import io.phial.node.api.TraceResponse;
+import io.phial.node.cluster.NodeBus;
 import io.phial.node.owner.Shards;
-import io.phial.node.store.NodeBus;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
@@ -40,7 +40,7 @@ final class TraceQueries {
   }
 
   /** The result is empty if the client has just moved or been forgotten. */
-  Future<Optional<TraceAnswer>> of(ClientRow client) {
+  Future<Optional<TraceResponse>> of(ClientJson client) {
     return client.home().equals(selfId)
         ? local(client.id())
         : bus.request(
@@ -48,17 +48,17 @@ final class TraceQueries {
             .map(TraceQueries::decode);
   }
 
-  private static Optional<TraceAnswer> decode(Buffer body) {
+  private static Optional<TraceResponse> decode(Buffer body) {
     return body.length() == 0
         ? Optional.empty()
-        : Optional.of(Json.decode(body.getBytes(), TraceAnswer.class));
+        : Optional.of(Json.decode(body.getBytes(), TraceResponse.class));
   }
 
-  private Future<Optional<TraceAnswer>> local(String id) {
+  private Future<Optional<TraceResponse>> local(String id) {
     return clients.ofId(id).ask((asked, now) -> read(asked.shard(), id, now));
   }
 
-  private Optional<TraceAnswer> read(Shard shard, String id, long nowNanos) {
+  private Optional<TraceResponse> read(Shard shard, String id, long nowNanos) {
     int row = shard.rowOf(id);
     if (row == Shard.NONE) {
       return Optional.empty();
@@ -66,7 +66,7 @@ final class TraceQueries {
     ClientSnapshot client = shard.snapshot(row, nowNanos);
     Profile profile = clients.profiles().of(client.spec().profile());
     return Optional.of(
-        TraceAnswer.of(shard.traces().read(row, nowNanos), client, profile, clockOffsetMillis()));
+        TraceResponse.of(shard.traces().read(row, nowNanos), client, profile, clockOffsetMillis()));
   }
 
   private synchronized long clockOffsetMillis() {

@@ -4,8 +4,8 @@ import io.phial.core.placement.Slots;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
-import io.phial.core.routing.StallWatch;
-import io.phial.node.memory.Loop;
+import io.phial.core.routing.StallDetector;
+import io.phial.node.eventloop.Loop;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
 import java.util.ArrayList;
@@ -144,7 +144,7 @@ final class DatagramBatch implements ReportSink.Datagrams {
 
     @Override
     public void run(ShardLoop to, long nowNanos) {
-      if (ownWaitedNanos == 0 && nowNanos - readNanos < StallWatch.STALL_NANOS) {
+      if (ownWaitedNanos == 0 && nowNanos - readNanos < StallDetector.STALL_NANOS) {
         to.owner().onLocalBeats(sessions, tickets, sequences, count, nowNanos);
         return;
       }

@@ -2,7 +2,7 @@ package io.phial.node.routing;
 
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
-import io.phial.core.routing.StallWatch;
+import io.phial.core.routing.StallDetector;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -12,22 +12,23 @@ import java.util.concurrent.TimeUnit;
  * loop is watched from its first input on, so an idle node needs only one timer. Thread-safe.
  */
 final class InputAge {
-  private final StallWatch process;
-  private final List<StallWatch> loops = new CopyOnWriteArrayList<>();
-  private final ThreadLocal<StallWatch> ofThread = ThreadLocal.withInitial(this::watchThisThread);
+  private final StallDetector process;
+  private final List<StallDetector> loops = new CopyOnWriteArrayList<>();
+  private final ThreadLocal<StallDetector> ofThread =
+      ThreadLocal.withInitial(this::watchThisThread);
 
   InputAge(long nowNanos) {
-    process = new StallWatch(nowNanos);
+    process = new StallDetector(nowNanos);
   }
 
-  private StallWatch watchThisThread() {
+  private StallDetector watchThisThread() {
     // Not the Vert.x context, which is absent while a datagram port is read.
     EventExecutor loop = ThreadExecutorMap.currentExecutor();
     if (loop == null) {
       return process;
     }
-    StallWatch watch = new StallWatch(System.nanoTime());
-    long nanos = StallWatch.TICK_NANOS / 2;
+    StallDetector watch = new StallDetector(System.nanoTime());
+    long nanos = StallDetector.TICK_NANOS / 2;
     var unused =
         loop.scheduleWithFixedDelay(
             () -> watch.onTick(System.nanoTime()), nanos, nanos, TimeUnit.NANOSECONDS);
@@ -35,7 +36,7 @@ final class InputAge {
     return watch;
   }
 
-  /** Call from one thread, at least every {@link StallWatch#TICK_NANOS}. */
+  /** Call from one thread, at least every {@link StallDetector#TICK_NANOS}. */
   void onTick(long nowNanos) {
     process.onTick(nowNanos);
   }
@@ -48,7 +49,7 @@ final class InputAge {
   /** Returns the longest wait on any loop. */
   long longestNanos(long nowNanos) {
     long nanos = process.waitedNanos(nowNanos);
-    for (StallWatch loop : loops) {
+    for (StallDetector loop : loops) {
       nanos = Math.max(nanos, loop.waitedNanos(nowNanos));
     }
     return nanos;

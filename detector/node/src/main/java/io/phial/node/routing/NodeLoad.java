@@ -2,19 +2,19 @@ package io.phial.node.routing;
 
 import static io.phial.common.Nanos.MILLI;
 
-import io.phial.core.alert.Problem;
-import io.phial.core.limits.Admission;
+import io.phial.core.alert.NodeProblem;
+import io.phial.core.overload.AdmissionControl;
 import io.phial.core.report.Report;
 import io.phial.core.routing.Router;
-import io.phial.node.memory.Memory;
 import io.phial.node.owner.Shards;
+import io.phial.node.replication.ReplicatedStore;
 import io.phial.node.sockets.AdmissionBacklog;
 import java.util.List;
 
 /**
  * Measures the one signal of overload, the age of the oldest work that waits at this node. It gives
- * that to the {@link Admission}, and tells operators when the node stays behind. Use it under the
- * routing's lock.
+ * that to the {@link AdmissionControl}, and tells operators when the node stays behind. Use it
+ * under the routing's lock.
  */
 final class NodeLoad {
   /** A node is overloaded once it has been behind in this many more steps than it has not. */
@@ -24,7 +24,7 @@ final class NodeLoad {
   private static final int STEPS_OF_DROPS = 10;
 
   private final Shards shards;
-  private final Memory memory;
+  private final ReplicatedStore replicatedStore;
   private final InputAge inputAge;
   private final AdmissionBacklog connections;
   private long steppedNanos;
@@ -36,13 +36,13 @@ final class NodeLoad {
 
   NodeLoad(
       Shards shards,
-      Memory memory,
+      ReplicatedStore replicatedStore,
       InputAge inputAge,
       AdmissionBacklog connections,
       long nowNanos) {
     this.connections = connections;
     this.shards = shards;
-    this.memory = memory;
+    this.replicatedStore = replicatedStore;
     this.inputAge = inputAge;
     steppedNanos = nowNanos;
   }
@@ -58,22 +58,24 @@ final class NodeLoad {
 
   /** Takes how late the routing's timer was. */
   void onTick(long lateNanos, Router router, long nowNanos) {
-    if (nowNanos - steppedNanos < Admission.STEP_NANOS) {
+    if (nowNanos - steppedNanos < AdmissionControl.STEP_NANOS) {
       return;
     }
     long ownNanos = Math.max(lateNanos, shards.waitingNanos(nowNanos));
     long ageNanos =
-        Math.max(ownNanos, Math.max(router.registrationNanos(), memory.backlogMillis() * MILLI));
-    Admission admission = shards.admission();
+        Math.max(
+            ownNanos,
+            Math.max(router.registrationNanos(), replicatedStore.backlogMillis() * MILLI));
+    AdmissionControl admission = shards.admission();
     admission.onTick(ageNanos, hasDropped || isOwnerBehind, nowNanos);
-    connections.setNodeBehind(ageNanos > Admission.AGE_NANOS_TARGET);
+    connections.setNodeBehind(ageNanos > AdmissionControl.AGE_NANOS_TARGET);
     long waitNanos = admission.waitNanos(nowNanos);
     if (waitNanos > 0) {
       router.onShed(Report.Input.REGISTRATIONS, steppedNanos, nowNanos + waitNanos);
     }
 
     boolean isBehind =
-        Math.max(ownNanos, inputAge.longestNanos(nowNanos)) > Admission.AGE_NANOS_TARGET
+        Math.max(ownNanos, inputAge.longestNanos(nowNanos)) > AdmissionControl.AGE_NANOS_TARGET
             || admission.waiting() > admission.rate();
     behindSteps += hasDropped ? STEPS_OF_DROPS : isBehind ? 1 : -1;
     behindSteps = Math.max(0, Math.min(2 * STEPS_TO_SHOW, behindSteps));
@@ -84,7 +86,7 @@ final class NodeLoad {
     steppedNanos = nowNanos;
   }
 
-  List<Problem> problems() {
+  List<NodeProblem> problems() {
     if (!isShown) {
       return List.of();
     }
@@ -96,8 +98,8 @@ final class NodeLoad {
                 ? "about " + waiting + " clients wait to register"
                 : "it reads beats late";
     return List.of(
-        new Problem(
-            Problem.Cause.OVERLOAD,
+        new NodeProblem(
+            NodeProblem.Cause.OVERLOAD,
             "this node is overloaded: " + effect + "; if that lasts, add cores or nodes"));
   }
 }

@@ -7,7 +7,7 @@ import io.phial.core.routing.ConnectionListener;
 import io.phial.core.routing.Router;
 import io.phial.core.spec.ClientSpec;
 import io.phial.membership.wire.NodeInfo;
-import io.phial.node.memory.Loop;
+import io.phial.node.eventloop.Loop;
 import io.vertx.core.Future;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +23,7 @@ public interface ReportSink {
   /**
    * Sends a report and waits for the owner's reply, on any thread. Never fails: without a reply,
    * the result is {@link Reply.Refused} after {@link Router#ANSWER_NANOS}, or after {@link
-   * Router#CONFIRMATION_NANOS} for a report that {@linkplain Report#isKept is kept}. Only {@link
+   * Router#CONFIRMATION_NANOS} for a report that {@linkplain Report#isRetried is kept}. Only {@link
    * Reply.Applied} allows an acknowledgement.
    *
    * @param sinceNanos the earliest time at which the input may have arrived; see {@link

@@ -9,7 +9,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Endpoint;
 import io.phial.Transport;
-import io.phial.core.alert.Problem;
+import io.phial.core.alert.NodeProblem;
 import io.phial.core.blind.BlindPeriods;
 import io.phial.core.owner.Owner;
 import io.phial.core.owner.Takeover;
@@ -23,12 +23,12 @@ import io.phial.core.report.Sender;
 import io.phial.core.routing.ConnectionListener;
 import io.phial.core.routing.RoutedConnection;
 import io.phial.core.routing.Router;
-import io.phial.core.routing.StallWatch;
+import io.phial.core.routing.StallDetector;
 import io.phial.core.spec.ClientSpec;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.StreamPacket;
-import io.phial.node.memory.Loop;
+import io.phial.node.eventloop.Loop;
 import io.phial.node.owner.ClientStore;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
@@ -72,7 +72,7 @@ public final class Routing implements ReportSink {
   private static final long PROBLEM_NANOS = 600 * SECOND;
 
   /** A client may give up after waiting this long to be admitted. */
-  private static final long PATIENCE_NANOS = 2 * SECOND;
+  private static final long TIMEOUT_NANOS = 2 * SECOND;
 
   private static final int REQUESTS_MAX = 1 << 16;
   private static final ClientSpec UNDECLARED = new ClientSpec("", 0, 0, Transport.TCP, 0, true);
@@ -89,7 +89,7 @@ public final class Routing implements ReportSink {
   private final NodeLoad load;
   private final Map<Router.Outcome, Counter> outcomes = new EnumMap<>(Router.Outcome.class);
   private final AdmissionBacklog admissions;
-  private volatile long horizonNanos;
+  private volatile long watermarkNanos;
   private volatile long slowAdmissionNanos;
 
   // Copies for callers without the lock.
@@ -141,11 +141,11 @@ public final class Routing implements ReportSink {
     this.store = store;
     flushedNanos = loop.nowNanos();
     wakeNanos = flushedNanos + SECOND;
-    horizonNanos = flushedNanos;
-    slowAdmissionNanos = flushedNanos - 2 * PATIENCE_NANOS;
+    watermarkNanos = flushedNanos;
+    slowAdmissionNanos = flushedNanos - 2 * TIMEOUT_NANOS;
     abandonedNanos = flushedNanos - PROBLEM_NANOS;
     inputAge = new InputAge(flushedNanos);
-    load = new NodeLoad(shards, store.memory(), inputAge, admissions, flushedNanos);
+    load = new NodeLoad(shards, store.replicatedStore(), inputAge, admissions, flushedNanos);
     int queueBytesMax = (int) Math.min(16 << 20, Math.max(4 << 20, shards.heapBytes() / 64));
     router =
         new Router(
@@ -256,10 +256,12 @@ public final class Routing implements ReportSink {
     wakeNanos = nowNanos + SECOND;
     wakeAt(
         nowNanos
-            + (router.isIdle() && takeover.isIdle() ? StallWatch.TICK_NANOS : Router.TICK_NANOS));
+            + (router.isIdle() && takeover.isIdle()
+                ? StallDetector.TICK_NANOS
+                : Router.TICK_NANOS));
     inputAge.onTick(nowNanos);
     long admissionNanos = admissions.connectionsWaitingNanos(nowNanos);
-    if (admissionNanos > PATIENCE_NANOS) {
+    if (admissionNanos > TIMEOUT_NANOS) {
       slowAdmissionNanos = nowNanos;
     }
     if (admissionNanos > BlindPeriods.LATE_NANOS) {
@@ -269,7 +271,7 @@ public final class Routing implements ReportSink {
     long backlogNanos = backlogNanos(nowNanos);
     router.flush(backlogNanos, nowNanos);
     takeover.onTick(nowNanos);
-    horizonNanos = nowNanos - Math.max(backlogNanos, router.lagNanos(nowNanos));
+    watermarkNanos = nowNanos - Math.max(backlogNanos, router.lagNanos(nowNanos));
     isRefusing = router.isRefusing(nowNanos);
   }
 
@@ -281,25 +283,25 @@ public final class Routing implements ReportSink {
   }
 
   /** Returns the time up to which all reports for this node have been queued at its shards. */
-  public long horizonNanos() {
-    return horizonNanos;
+  public long watermarkNanos() {
+    return watermarkNanos;
   }
 
   private long heldNanos() {
-    long nanos = loop.nowNanos() - horizonNanos;
+    long nanos = loop.nowNanos() - watermarkNanos;
     return nanos > BlindPeriods.LATE_NANOS ? nanos : 0;
   }
 
   /** Returns what an operator should know about the way of reports, one sentence each. */
-  public List<Problem> problems() {
-    List<Problem> problems = new ArrayList<>();
+  public List<NodeProblem> problems() {
+    List<NodeProblem> problems = new ArrayList<>();
     locked(
         nowNanos -> {
           for (Router.StreamState stream : router.streams()) {
             if (stream.relay() != null) {
               problems.add(
-                  new Problem(
-                      Problem.Cause.DETOUR,
+                  new NodeProblem(
+                      NodeProblem.Cause.DETOUR,
                       "reports to node "
                           + stream.peer()
                           + " take a detour through "
@@ -309,8 +311,8 @@ public final class Routing implements ReportSink {
           problems.addAll(load.problems());
           if (nowNanos - abandonedNanos < PROBLEM_NANOS) {
             problems.add(
-                new Problem(
-                    Problem.Cause.STATEMENT_LOST,
+                new NodeProblem(
+                    NodeProblem.Cause.STATEMENT_LOST,
                     "in the last "
                         + PROBLEM_NANOS / MINUTE
                         + " minutes, this node could not pass on a goodbye or another statement"));
@@ -602,8 +604,8 @@ public final class Routing implements ReportSink {
           report instanceof Report.Closed end
               && end.cause() == Report.Closed.Cause.LOST
               && !spec().anonymous()
-              && ageNanos(nowNanos) < PATIENCE_NANOS
-              && nowNanos - slowAdmissionNanos < 2 * PATIENCE_NANOS;
+              && ageNanos(nowNanos) < TIMEOUT_NANOS
+              && nowNanos - slowAdmissionNanos < 2 * TIMEOUT_NANOS;
       return isAbandoned
           ? new Report.Closed(report.from(), Report.Closed.Cause.REDIRECTED)
           : report;

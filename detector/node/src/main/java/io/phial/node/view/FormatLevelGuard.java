@@ -6,8 +6,8 @@ import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.FormatLevels;
 import io.phial.membership.wire.NodeInfo;
+import io.phial.node.cluster.ViewStore;
 import io.phial.node.config.StartException;
-import io.phial.node.store.ClusterStore;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.List;
@@ -35,16 +35,13 @@ public final class FormatLevelGuard {
 
   private final FormatLevels own;
   private final SlotOwners slots;
-  private final ClusterStore store;
+  private final ViewStore store;
   private final Supplier<GossipLoop.Snapshot> gossip;
   private final Promise<Void> excluded = Promise.promise();
   private volatile int knownLevel;
 
   FormatLevelGuard(
-      FormatLevels own,
-      SlotOwners slots,
-      ClusterStore store,
-      Supplier<GossipLoop.Snapshot> gossip) {
+      FormatLevels own, SlotOwners slots, ViewStore store, Supplier<GossipLoop.Snapshot> gossip) {
     this.own = own;
     this.slots = slots;
     this.store = store;

@@ -151,12 +151,12 @@ public final class SlotOwners {
    * if no larger side exists, no other node judges the client, and every node of the view is in
    * reach. A partial one is still published, because this may be the only node that can judge.
    *
-   * @param isOutOfSight this node has not heard the client since it lost another node
+   * @param mayBePartitioned this node has not heard the client since it lost another node
    */
-  public boolean isPartial(GossipLoop.Snapshot now, boolean isOutOfSight) {
+  public boolean isPartial(GossipLoop.Snapshot now, boolean mayBePartitioned) {
     View current = view();
     boolean isWhole = current == null || (isSettled() && reachesAll(now, current));
-    return isOutOfSight || !now.majority() || now.shutOut() || !isWhole;
+    return mayBePartitioned || !now.majority() || now.shutOut() || !isWhole;
   }
 
   /** Each verdict asks this, so the last answer is kept. */

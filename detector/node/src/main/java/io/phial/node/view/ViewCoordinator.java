@@ -7,7 +7,7 @@ import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.NodeInfo;
-import io.phial.node.store.ClusterStore;
+import io.phial.node.cluster.ViewStore;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -75,7 +75,7 @@ public final class ViewCoordinator extends VerticleBase {
   }
 
   private final SlotOwners slotOwners;
-  private final ClusterStore store;
+  private final ViewStore store;
   private final Supplier<GossipLoop.Snapshot> gossip;
   private final Listener listener;
   private final LongSupplier clock;
@@ -112,7 +112,7 @@ public final class ViewCoordinator extends VerticleBase {
   /** Creates a coordinator. Deploy it, or call its steps from one thread as the simulator does. */
   public ViewCoordinator(
       SlotOwners slotOwners,
-      ClusterStore store,
+      ViewStore store,
       Supplier<GossipLoop.Snapshot> gossip,
       Listener listener,
       LongSupplier clock) {
@@ -266,14 +266,14 @@ public final class ViewCoordinator extends VerticleBase {
     }
     View current = slotOwners.view();
     int own = owned();
-    Set<String> heirs = current == null ? Set.of() : heirs(current);
-    if (current == null || own == 0 || heirs.isEmpty() || isDrainOverdue()) {
+    Set<String> successors = current == null ? Set.of() : successors(current);
+    if (current == null || own == 0 || successors.isEmpty() || isDrainOverdue()) {
       drained = null;
       LOG.info("drained slots-left={}", own);
       end.complete();
     } else if (store.isUsable()) {
       int keep = Math.max(0, own - drainShare);
-      write(Placement.giveUp(current, slotOwners.selfId(), keep, heirs));
+      write(Placement.giveUp(current, slotOwners.selfId(), keep, successors));
     }
   }
 
@@ -293,21 +293,21 @@ public final class ViewCoordinator extends VerticleBase {
    * The other ALIVE nodes in the view that stay. Empty while this node is impaired or lacks a
    * majority.
    */
-  private Set<String> heirs(View current) {
+  private Set<String> successors(View current) {
     GossipLoop.Snapshot now = gossip.get();
-    Set<String> heirs = new HashSet<>();
+    Set<String> successors = new HashSet<>();
     if (now.impaired() || !now.rosterMajority()) {
-      return heirs;
+      return successors;
     }
     for (PeerStatus member : now.members()) {
       if (member.state() == PeerState.ALIVE) {
-        heirs.add(member.node().id());
+        successors.add(member.node().id());
       }
     }
-    heirs.remove(slotOwners.selfId());
-    heirs.removeAll(leaving);
-    heirs.retainAll(current.nodes().stream().map(NodeInfo::id).toList());
-    return heirs;
+    successors.remove(slotOwners.selfId());
+    successors.removeAll(leaving);
+    successors.retainAll(current.nodes().stream().map(NodeInfo::id).toList());
+    return successors;
   }
 
   /** Reads the stored view. Call only on the coordinator's event loop. */

@@ -2,9 +2,9 @@ package io.phial.node.view;
 
 import io.phial.core.placement.View;
 import io.phial.membership.wire.FormatLevels;
+import io.phial.node.cluster.ViewStore;
 import io.phial.node.config.StartException;
 import io.phial.node.gossip.MembershipSource;
-import io.phial.node.store.ClusterStore;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -18,18 +18,14 @@ public final class ViewLifecycle {
 
   private final Vertx vertx;
   private final SlotOwners slots;
-  private final ClusterStore store;
+  private final ViewStore store;
   private final MembershipSource members;
   private final FormatLevelGuard formatLevel;
   private volatile Optional<ViewCoordinator> viewCoordinator = Optional.empty();
 
   /** Creates the lifecycle without starting the coordinator. */
   public ViewLifecycle(
-      Vertx vertx,
-      String selfId,
-      FormatLevels formats,
-      ClusterStore store,
-      MembershipSource members) {
+      Vertx vertx, String selfId, FormatLevels formats, ViewStore store, MembershipSource members) {
     this.vertx = vertx;
     this.slots = new SlotOwners(selfId);
     this.store = store;

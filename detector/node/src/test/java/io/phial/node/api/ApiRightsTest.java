@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
 import io.phial.node.NodeFixture;
-import io.phial.node.api.ApiDocument.Operation;
+import io.phial.node.api.OpenApiDocument.Operation;
 import io.phial.node.auth.AuthenticationException;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.EffectiveSetting;
@@ -64,7 +64,7 @@ class ApiRightsTest {
 
   @Test
   void shouldKeepOnlyProbesAndDescriptionsPublic() {
-    assertThat(ApiDocument.operations().values())
+    assertThat(OpenApiDocument.operations().values())
         .filteredOn(operation -> RequiredRight.of(operation).missingFrom(Rights.NONE) == null)
         .extracting(Operation::path)
         .containsExactlyInAnyOrder("/livez", "/readyz", "/openapi.json", "/v1/whoami");

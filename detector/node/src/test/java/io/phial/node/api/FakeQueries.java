@@ -22,7 +22,7 @@ import java.util.TreeMap;
 
 /** Fake query results with two nodes and any number of clients, built from core records. */
 final class FakeQueries implements NodeQueries {
-  final TreeMap<String, ClientRow> clients = new TreeMap<>();
+  final TreeMap<String, ClientJson> clients = new TreeMap<>();
   final List<ClientsQuery> asked = new ArrayList<>();
   volatile HealthReport ready =
       new HealthReport(Map.of("view", HealthReport.OK, "gossip", HealthReport.OK));
@@ -34,7 +34,7 @@ final class FakeQueries implements NodeQueries {
     ClientSpec spec = new ClientSpec(id, 0, 1, Transport.UDP, 1_000_000_000L, false);
     clients.put(
         id,
-        ClientRow.of(
+        ClientJson.of(
             new ClientSnapshot(
                 spec,
                 verdict,
@@ -68,9 +68,9 @@ final class FakeQueries implements NodeQueries {
   }
 
   @Override
-  public Future<NodesAnswer> nodes() {
+  public Future<NodesResponse> nodes() {
     return answer(
-        new NodesAnswer(
+        new NodesResponse(
             "n1",
             7,
             1,
@@ -89,7 +89,7 @@ final class FakeQueries implements NodeQueries {
     return url;
   }
 
-  private static NodeRow row(String id, PeerState state) {
+  private static NodeJson row(String id, PeerState state) {
     NodeInfo node =
         new NodeInfo(
             id,
@@ -99,7 +99,7 @@ final class FakeQueries implements NodeQueries {
             new Endpoint("10.0.0.1", 3),
             new Endpoint("::1", 4),
             100);
-    return NodeRow.of(
+    return NodeJson.of(
         new PeerStatus(
             node,
             1764000000L,
@@ -115,14 +115,14 @@ final class FakeQueries implements NodeQueries {
   }
 
   @Override
-  public synchronized Future<ClientsAnswer> clients(ClientsQuery query) {
+  public synchronized Future<ClientsResponse> clients(ClientsQuery query) {
     asked.add(query);
-    List<ClientRow> matching =
+    List<ClientJson> matching =
         clients.values().stream()
             .filter(row -> query.matches(Verdict.valueOf(row.verdict())))
             .toList();
     return answer(
-        new ClientsAnswer(
+        new ClientsResponse(
             matching.size(),
             false,
             matching.stream()
@@ -132,28 +132,28 @@ final class FakeQueries implements NodeQueries {
   }
 
   @Override
-  public Future<Optional<ClientRow>> client(String id, boolean local) {
+  public Future<Optional<ClientJson>> client(String id, boolean local) {
     return answer(Optional.ofNullable(clients.get(id)));
   }
 
   @Override
-  public Future<SummaryAnswer> summary(Rights rights) {
-    var peer = new SummaryAnswer.Peer("n2", "SUSPECT", true, 5, 1200, 0.3, false);
+  public Future<SummaryResponse> summary(Rights rights) {
+    var peer = new SummaryResponse.Peer("n2", "SUSPECT", true, 5, 1200, 0.3, false);
     Map<Verdict, Long> counts = new EnumMap<>(Verdict.class);
     for (Verdict verdict : Verdict.values()) {
       counts.put(verdict, 1L);
     }
     return answer(
-        new SummaryAnswer(
+        new SummaryResponse(
             1,
             "n1",
             "test",
             true,
             counts,
             2.0,
-            SummaryAnswer.Mistakes.of(BeatStatistics.NONE),
+            SummaryResponse.Mistakes.of(BeatStatistics.NONE),
             List.of(
-                new SummaryAnswer.Node(
+                new SummaryResponse.Node(
                     "n1",
                     "ALIVE",
                     "this node",
@@ -166,7 +166,7 @@ final class FakeQueries implements NodeQueries {
                     null,
                     List.of(),
                     List.of(peer)),
-                new SummaryAnswer.Node(
+                new SummaryResponse.Node(
                     "n2",
                     "SUSPECT",
                     "silent",
@@ -184,13 +184,14 @@ final class FakeQueries implements NodeQueries {
   }
 
   @Override
-  public Future<GroupsAnswer> groups(String prefix, int limit, Rights rights) {
-    return answer(GroupsAnswer.sum(List.of(), false, limit));
+  public Future<GroupsResponse> groups(String prefix, int limit, Rights rights) {
+    return answer(GroupsResponse.sum(List.of(), false, limit));
   }
 
   @Override
-  public Future<Optional<TraceAnswer>> trace(String id) {
-    var trace = new TraceAnswer(2, 1, List.of(1L), List.of(List.of(1L, 0.5)), 4, 8, null, 9L, null);
+  public Future<Optional<TraceResponse>> trace(String id) {
+    var trace =
+        new TraceResponse(2, 1, List.of(1L), List.of(List.of(1L, 0.5)), 4, 8, null, 9L, null);
     return answer(Optional.ofNullable(clients.get(id)).map(row -> trace));
   }
 
@@ -200,8 +201,8 @@ final class FakeQueries implements NodeQueries {
   }
 
   @Override
-  public ViewAnswer view() {
-    return new ViewAnswer(3, false, List.of("n1", "n2"), List.of(0, 1, 1));
+  public ViewResponse view() {
+    return new ViewResponse(3, false, List.of("n1", "n2"), List.of(0, 1, 1));
   }
 
   @Override

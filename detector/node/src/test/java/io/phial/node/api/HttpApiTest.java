@@ -160,13 +160,13 @@ class HttpApiTest {
 
   @Test
   void shouldReadBackWhatNodesTellEachOther() {
-    ClientRow row = api.queries.clients.get("a");
-    ClientsAnswer answer = new ClientsAnswer(1, true, List.of(row, row.inList()));
+    ClientJson row = api.queries.clients.get("a");
+    ClientsResponse answer = new ClientsResponse(1, true, List.of(row, row.inList()));
     ClientsQuery query = new ClientsQuery(Verdict.DEAD, 5, "x", true);
 
-    assertThat(Json.decode(Json.encode(answer), ClientsAnswer.class)).isEqualTo(answer);
+    assertThat(Json.decode(Json.encode(answer), ClientsResponse.class)).isEqualTo(answer);
     assertThat(Json.decode(Json.encode(query), ClientsQuery.class)).isEqualTo(query);
-    assertThat(Json.decode(Json.encode(row), ClientRow.class)).isEqualTo(row);
+    assertThat(Json.decode(Json.encode(row), ClientJson.class)).isEqualTo(row);
   }
 
   @ParameterizedTest

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventJournal.Stamped;
 import io.phial.node.events.EventJournalTest;
-import io.phial.node.events.EventLine;
+import io.phial.node.events.EventJson;
 import io.phial.node.events.EventOrigin;
 import io.phial.node.events.VerdictEvent;
 import java.io.BufferedReader;
@@ -118,7 +118,7 @@ class HttpEventsTest {
       assertThat(next(lines, "event: ")).isEqualTo("event: verdict");
       assertThat(lines.readLine()).matches("id: 0-[0-9a-z]+-[0-9a-z]+");
       assertThat(lines.readLine())
-          .isEqualTo("data: " + EventLine.encode(EventJournalTest.event(2)));
+          .isEqualTo("data: " + EventJson.encode(EventJournalTest.event(2)));
       assertThat(lines.readLine()).isEmpty();
     }
   }
@@ -134,7 +134,7 @@ class HttpEventsTest {
     api.append(EventJournalTest.event(2));
     try (BufferedReader lines = lines(open(lastId))) {
       assertThat(next(lines, "data: "))
-          .isEqualTo("data: " + EventLine.encode(EventJournalTest.event(2)));
+          .isEqualTo("data: " + EventJson.encode(EventJournalTest.event(2)));
     }
   }
 

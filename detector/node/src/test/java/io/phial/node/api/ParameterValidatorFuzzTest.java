@@ -23,6 +23,6 @@ class ParameterValidatorFuzzTest {
   }
 
   private ParameterValidator validator(String operation) {
-    return new ParameterValidator(ApiDocument.operations().get(operation));
+    return new ParameterValidator(OpenApiDocument.operations().get(operation));
   }
 }

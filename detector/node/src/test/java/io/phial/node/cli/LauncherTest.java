@@ -26,7 +26,7 @@ class LauncherTest {
       printf '%s\\n' $$ "$@"
       for last; do :; done
       case $* in
-        *TrainingRun) echo run >>trainings; [ -z "$BROKEN" ] ;;
+        *CdsTraining) echo run >>trainings; [ -z "$BROKEN" ] ;;
         *-Xshare:dump*) echo classes >"${last#*=}" ;;
         *) exit 7 ;;
       esac
@@ -112,7 +112,7 @@ class LauncherTest {
                 "-verbose:class",
                 "-cp",
                 System.getProperty("java.class.path"),
-                TrainingRun.class.getName())
+                CdsTraining.class.getName())
             .redirectErrorStream(true)
             .start();
     assertThat(new String(process.getInputStream().readAllBytes(), UTF_8).lines())

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.common.Secret;
 import io.phial.node.NodeHandle;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.events.EventLine;
+import io.phial.node.events.EventJson;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -87,9 +87,9 @@ class NodeCommandTest {
     assertThat(code(run)).isEqualTo(Main.OK);
     assertThat(out)
         .hasToString(
-            EventLine.encode(PuppetNode.event("before"))
+            EventJson.encode(PuppetNode.event("before"))
                 + "\n"
-                + EventLine.encode(PuppetNode.event("after"))
+                + EventJson.encode(PuppetNode.event("after"))
                 + "\n");
   }
 

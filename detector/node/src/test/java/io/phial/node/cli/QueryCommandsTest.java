@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.phial.node.events.EventLine;
+import io.phial.node.events.EventJson;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -138,7 +138,7 @@ class QueryCommandsTest {
   private void events(HttpExchange exchange) throws IOException {
     exchange.sendResponseHeaders(200, 0);
     String id = exchange.getRequestHeaders().getFirst("last-event-id");
-    String event = EventLine.encode(PuppetNode.event(id == null ? "first" : "after " + id));
+    String event = EventJson.encode(PuppetNode.event(id == null ? "first" : "after " + id));
     try (OutputStream body = exchange.getResponseBody()) {
       body.write(
           (": hello\n\nevent: missed\ndata: {\"missed\":"
@@ -378,9 +378,9 @@ class QueryCommandsTest {
     assertThat(phial.run("watch", api(), "--count", "2", "-o=json")).isZero();
     assertThat(phial.out)
         .hasToString(
-            EventLine.encode(PuppetNode.event("first"))
+            EventJson.encode(PuppetNode.event("first"))
                 + "\n"
-                + EventLine.encode(PuppetNode.event("after x-1"))
+                + EventJson.encode(PuppetNode.event("after x-1"))
                 + "\n");
     assertThat(phial.err.toString())
         .contains(

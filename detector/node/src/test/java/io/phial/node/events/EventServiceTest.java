@@ -2,17 +2,17 @@ package io.phial.node.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.memory.Lane;
-import io.phial.core.memory.Row;
-import io.phial.core.memory.Span;
 import io.phial.core.placement.View;
+import io.phial.core.replication.ReplicationLane;
+import io.phial.core.replication.Row;
+import io.phial.core.replication.SequenceRange;
 import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
+import io.phial.node.cluster.RecordingStore;
 import io.phial.node.events.EventJournal.Start;
-import io.phial.node.memory.MemoriesFixture;
 import io.phial.node.owner.ShardsFixture;
-import io.phial.node.store.RecordingStore;
+import io.phial.node.replication.MemoriesFixture;
 import io.vertx.core.Promise;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +40,7 @@ class EventServiceTest {
       process = memories.node(id);
       shards = new ShardsFixture(id, new RecordingStore());
       shards.adopt(view);
-      events = new EventService(process.memory, this::gossip, shards.slotOwners, 100);
+      events = new EventService(process.replicatedStore, this::gossip, shards.slotOwners, 100);
       journal = events.journal();
       process.start();
       events.start(
@@ -183,8 +183,9 @@ class EventServiceTest {
     n2.process.isOnBus = false;
     n3 = new Node("n3");
     memories.pass(3_100);
-    Row missed = memories.await(n1.process.memory.latestVerdicts(1)).get(0);
-    n3.process.memory.onRows(memories.await(n1.process.memory.onFetch(Span.of(missed))));
+    Row missed = memories.await(n1.process.replicatedStore.latestVerdicts(1)).get(0);
+    n3.process.replicatedStore.onRows(
+        memories.await(n1.process.replicatedStore.onFetch(SequenceRange.of(missed))));
     assertThat(n3.journal.isLoaded()).isFalse();
     read.complete();
     pass(30);
@@ -213,7 +214,7 @@ class EventServiceTest {
     pass(5);
     assertThat(n2.read()).containsExactly("n1 DEAD");
     assertThat(n3.read()).containsExactly("n1 DEAD");
-    assertThat(memories.await(n3.process.memory.latestVerdicts(9)))
+    assertThat(memories.await(n3.process.replicatedStore.latestVerdicts(9)))
         .extracting(Row::node)
         .containsExactly("n2");
   }
@@ -249,8 +250,10 @@ class EventServiceTest {
 
   @Test
   void shouldPassOverARowThatIsNoEvent() {
-    n1.process.memory.append(Lane.VERDICTS, new Row.Text("client", "x", "DEAD", "{}"), 1);
-    n1.process.memory.append(Lane.VERDICTS, new Row.Text("client", "x", "DEAD", "no JSON"), 1);
+    n1.process.replicatedStore.append(
+        ReplicationLane.VERDICTS, new Row.Text("client", "x", "DEAD", "{}"), 1);
+    n1.process.replicatedStore.append(
+        ReplicationLane.VERDICTS, new Row.Text("client", "x", "DEAD", "no JSON"), 1);
     n1.say("a", "DEAD");
     assertThat(n2.read()).containsExactly("a DEAD");
   }

@@ -18,7 +18,7 @@ class FrozenEventsTest {
     for (VerdictEvent.Kind kind : VerdictEvent.Kind.values()) {
       var event =
           new VerdictEvent(1, kind, "a", "ALIVE", "DEAD", "silent", 8.5, 2).withOrigin(ORIGIN);
-      String line = EventLine.encode(event);
+      String line = EventJson.encode(event);
       FROZEN.check(kind.word(), line);
     }
   }

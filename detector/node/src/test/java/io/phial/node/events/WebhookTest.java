@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.phial.core.memory.Row;
+import io.phial.core.replication.Row;
 import io.phial.node.api.ApiFixture;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.memory.MemoriesFixture;
-import io.phial.node.memory.Memory;
+import io.phial.node.replication.MemoriesFixture;
+import io.phial.node.replication.ReplicatedStore;
 import io.phial.testkit.Frozen;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -44,7 +44,7 @@ class WebhookTest {
   private final MemoriesFixture memories = new MemoriesFixture();
   private final MemoriesFixture.Node firstNode = memories.node("n1").start();
   private final MemoriesFixture.Node secondNode = memories.node("n2").start();
-  private volatile Memory marks = firstNode.memory;
+  private volatile ReplicatedStore marks = firstNode.replicatedStore;
   private final List<String> bodies = new CopyOnWriteArrayList<>();
   private final List<String> wrong = new CopyOnWriteArrayList<>();
   private final AtomicInteger failing = new AtomicInteger();
@@ -91,8 +91,8 @@ class WebhookTest {
     int port = ApiFixture.await(server.listen(0, "127.0.0.1")).actualPort();
     settings = settings("http://127.0.0.1:" + port + "/hook");
     loop = vertx.getOrCreateContext();
-    first = hook(firstNode.memory);
-    second = hook(secondNode.memory);
+    first = hook(firstNode.replicatedStore);
+    second = hook(secondNode.replicatedStore);
     mine = first;
     journal.load(List.of(), 0);
     // A receiver without a mark would first get a request without events.
@@ -118,13 +118,13 @@ class WebhookTest {
         loaded.urls(), loaded.secret(), Duration.ofMillis(300), Duration.ofSeconds(1));
   }
 
-  private Webhook hook(Memory memory) {
+  private Webhook hook(ReplicatedStore replicatedStore) {
     return new Webhook(
         vertx,
         settings.urls().get(0),
         settings,
         journal,
-        memory,
+        replicatedStore,
         this::deadAfter,
         new SplittableRandom(1),
         meters);
@@ -140,7 +140,7 @@ class WebhookTest {
         () -> {
           firstNode.kill();
           secondNode.kill();
-          marks = memories.node("n3").start().memory;
+          marks = memories.node("n3").start().replicatedStore;
           second = hook(marks);
           mine = second;
         });

@@ -21,8 +21,8 @@ public final class FakeFeed implements StatusFeed {
     }
   }
 
-  private Future<Present> answer(Stream<Status> statuses) {
-    return Future.succeededFuture(new Present(statuses.toList(), true));
+  private Future<Statuses> answer(Stream<Status> statuses) {
+    return Future.succeededFuture(new Statuses(statuses.toList(), true));
   }
 
   @Override
@@ -38,12 +38,12 @@ public final class FakeFeed implements StatusFeed {
   }
 
   @Override
-  public synchronized Future<Present> page(String after, int limit) {
+  public synchronized Future<Statuses> page(String after, int limit) {
     return answer(present.tailMap(after, false).values().stream().limit(limit));
   }
 
   @Override
-  public Future<Present> dead(String after, int limit) {
+  public Future<Statuses> dead(String after, int limit) {
     return Future.failedFuture("no protocol asks for this");
   }
 }

@@ -9,6 +9,7 @@ import io.netty.channel.Channel;
 import io.phial.node.NodeFixture;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.Rights;
+import io.phial.node.eventloop.TimerOnDemand;
 import io.phial.node.sockets.AdmissionBacklog;
 import io.phial.node.sockets.BudgetedTransport;
 import io.vertx.core.Future;
@@ -56,7 +57,7 @@ class OverloadTest {
           1_000,
           1,
           counters.connectionsExpelled,
-          SubjectAllowances.ofClients(counters.throttled),
+          CallerRateLimits.ofClients(counters.throttled),
           AdmissionBacklog.of(vertx));
   private final List<String> handled = new CopyOnWriteArrayList<>();
   private final List<Socket> sockets = new ArrayList<>();

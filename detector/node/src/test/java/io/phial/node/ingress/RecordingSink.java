@@ -11,7 +11,7 @@ import io.phial.membership.wire.NodeInfo;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.memory.Loop;
+import io.phial.node.eventloop.Loop;
 import io.phial.node.routing.ReportSink;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

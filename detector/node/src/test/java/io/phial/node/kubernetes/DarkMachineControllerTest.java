@@ -1,8 +1,8 @@
 package io.phial.node.kubernetes;
 
-import static io.phial.core.machine.DarkMachineRules.Probe.ANSWERED;
-import static io.phial.core.machine.DarkMachineRules.Probe.LOST;
-import static io.phial.core.machine.DarkMachineRules.Probe.UNKNOWN;
+import static io.phial.core.kubernetes.DarkMachineRules.Probe.ANSWERED;
+import static io.phial.core.kubernetes.DarkMachineRules.Probe.LOST;
+import static io.phial.core.kubernetes.DarkMachineRules.Probe.UNKNOWN;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,7 +10,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.phial.Verdict;
 import io.phial.core.alert.AlertTable.Condition;
-import io.phial.core.machine.DarkMachineRules.Probe;
+import io.phial.core.kubernetes.DarkMachineRules.Probe;
 import io.phial.node.kubernetes.DarkMachineController.Agent;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

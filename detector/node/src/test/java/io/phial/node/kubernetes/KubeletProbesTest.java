@@ -2,7 +2,7 @@ package io.phial.node.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.machine.DarkMachineRules.Probe;
+import io.phial.core.kubernetes.DarkMachineRules.Probe;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -10,10 +10,10 @@ import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
-import io.phial.node.store.RecordingStore;
-import io.phial.protocol.CallResult;
-import io.phial.protocol.CallResult.Outcome;
+import io.phial.node.cluster.RecordingStore;
 import io.phial.protocol.FailedCheck;
+import io.phial.protocol.ProbeResult;
+import io.phial.protocol.ProbeResult.Outcome;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -141,9 +141,9 @@ class CrashLoopsTest {
     for (int i = 0; i < 3; i++) {
       assertThat(restarting()).isEmpty();
       for (Outcome outcome : List.of(Outcome.NO_ANSWER, Outcome.PORT_CLOSED)) {
-        node.report(new Report.Probed(run(0), CallResult.PASSED, 4, 0));
+        node.report(new Report.Probed(run(0), ProbeResult.PASSED, 4, 0));
         for (int probe = 0; probe < 5; probe++) {
-          node.report(new Report.Probed(run(0), new CallResult(outcome, "failed"), 4, 0));
+          node.report(new Report.Probed(run(0), new ProbeResult(outcome, "failed"), 4, 0));
         }
       }
     }

@@ -9,7 +9,7 @@ import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.spec.ClientSpec;
-import io.phial.node.store.RecordingStore;
+import io.phial.node.cluster.RecordingStore;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

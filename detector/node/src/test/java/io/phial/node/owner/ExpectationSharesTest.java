@@ -3,13 +3,13 @@ package io.phial.node.owner;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.phial.core.memory.Row;
+import io.phial.core.replication.Row;
+import io.phial.node.admin.AdminWriter.Author;
+import io.phial.node.admin.Expectations;
+import io.phial.node.admin.PrefixPurge;
 import io.phial.node.config.Expectation;
-import io.phial.node.expect.Changes.Author;
-import io.phial.node.expect.Clearing;
-import io.phial.node.expect.Expectations;
-import io.phial.node.memory.Account;
-import io.phial.node.memory.MemoriesFixture;
+import io.phial.node.replication.MemoriesFixture;
+import io.phial.node.replication.StorageQuota;
 import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -25,7 +25,7 @@ class ExpectationSharesTest {
 
   private final MemoriesFixture memories = new MemoriesFixture();
   private final MemoriesFixture.Node node = memories.node("n1");
-  private final Expectations table = new Expectations(node.memory, List.of(), 1);
+  private final Expectations table = new Expectations(node.replicatedStore, List.of(), 1);
 
   @BeforeEach
   void start() {
@@ -46,22 +46,22 @@ class ExpectationSharesTest {
   }
 
   private void fill() {
-    for (int i = 0; node.memory.account().shareUsed() < 8.0 / 9; i++) {
-      node.memory.declare(new Row.Text(Account.MUTE, "evil/" + i, "", "{}"));
+    for (int i = 0; node.replicatedStore.account().shareUsed() < 8.0 / 9; i++) {
+      node.replicatedStore.declare(new Row.Text(StorageQuota.MUTE, "evil/" + i, "", "{}"));
     }
   }
 
   @Test
   void shouldFreeTheRoomOfAPrefixWithItsRemovals() {
-    var clearing = new Clearing(node.memory, table, task -> {});
+    var clearing = new PrefixPurge(node.replicatedStore, table, task -> {});
     List.of("evil/a", "evil", "evilly/a").forEach(id -> memories.await(put(id, EVIL)));
     fill();
 
     memories.await(clearing.clear("evil/", BANK));
-    memories.await(node.memory.loop().timer(6_000));
+    memories.await(node.replicatedStore.loop().timer(6_000));
 
     assertThat(table.all()).containsOnlyKeys("evil", "evilly/a");
-    assertThat(node.memory.facts(Account.MUTE)).isEmpty();
+    assertThat(node.replicatedStore.facts(StorageQuota.MUTE)).isEmpty();
     memories.await(put("evil/more", EVIL));
   }
 
@@ -72,7 +72,7 @@ class ExpectationSharesTest {
     for (String secret : List.of("first", "second", "third")) {
       memories.await(
           table.put(job.withSecretHash(Expectation.hashOf(secret)), true, EVIL, any -> true));
-      used.add(node.memory.account().shareUsed());
+      used.add(node.replicatedStore.account().shareUsed());
     }
 
     assertThat(used).containsOnly(used.get(0));
@@ -96,7 +96,7 @@ class ExpectationSharesTest {
   @Test
   void shouldRecordEveryOptionUnlessTheSameControllerReportsACount() {
     List<String> texts = new ArrayList<>();
-    node.memory.listen(
+    node.replicatedStore.listen(
         rows ->
             rows.stream()
                 .map(Row::text)
@@ -131,7 +131,10 @@ class ExpectationSharesTest {
     fill();
     assertThatThrownBy(() -> memories.await(put("evil/more", EVIL)))
         .hasMessageContaining("of the tenant evil: it holds 88 %");
-    assertThat(node.memory.problems()).singleElement().asString().contains("the tenant evil");
+    assertThat(node.replicatedStore.problems())
+        .singleElement()
+        .asString()
+        .contains("the tenant evil");
     memories.await(put("bank/db", BANK));
     assertThat(table.all()).containsKey("bank/db").doesNotContainKey("evil/more");
   }

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.core.placement.View;
+import io.phial.core.record.Evidence;
+import io.phial.core.record.LastVerdict;
 import io.phial.core.report.Report;
-import io.phial.core.saved.Evidence;
-import io.phial.core.saved.PastVerdict;
 import io.phial.core.shard.Shard;
 import io.phial.core.spec.ClientSpec;
+import io.phial.node.cluster.RecordingStore;
 import io.phial.node.events.VerdictEvent;
-import io.phial.node.store.RecordingStore;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -28,7 +28,7 @@ class LastVerdictsTest {
     first.adopt(view);
   }
 
-  private static PastVerdict last(ShardsFixture node) {
+  private static LastVerdict last(ShardsFixture node) {
     return node.shards.ofId(ID).lastVerdicts().of(ID);
   }
 
@@ -36,8 +36,8 @@ class LastVerdictsTest {
     second.adopt(ShardsFixture.after(view, "n2"));
   }
 
-  private static PastVerdict past(long at, Verdict verdict) {
-    return new PastVerdict(
+  private static LastVerdict past(long at, Verdict verdict) {
+    return new LastVerdict(
         at, verdict, verdict == Verdict.ALIVE ? Evidence.REGISTERED : Evidence.SILENCE, "why");
   }
 
@@ -51,7 +51,7 @@ class LastVerdictsTest {
     assertThat(last(second))
         .isEqualTo(last(first))
         .isEqualTo(
-            new PastVerdict(
+            new LastVerdict(
                 death.atEpochMillis(),
                 Verdict.DEAD,
                 Evidence.REPORTED,
@@ -67,7 +67,7 @@ class LastVerdictsTest {
     second.adopt(away);
     second.pass(Duration.ofSeconds(30));
     first.adopt(ShardsFixture.after(away, "n1"));
-    assertThat(last(first)).isEqualTo(last(second)).returns(Verdict.DEAD, PastVerdict::verdict);
+    assertThat(last(first)).isEqualTo(last(second)).returns(Verdict.DEAD, LastVerdict::verdict);
   }
 
   @Test
@@ -82,7 +82,7 @@ class LastVerdictsTest {
     takeOver();
     second.datagramBeat(session, 3);
     second.turn();
-    assertThat(last(second)).isEqualTo(last(first)).returns(Verdict.ALIVE, PastVerdict::verdict);
+    assertThat(last(second)).isEqualTo(last(first)).returns(Verdict.ALIVE, LastVerdict::verdict);
   }
 
   @Test
@@ -91,8 +91,8 @@ class LastVerdictsTest {
     takeOver();
     second.connect(new ClientSpec(ID, 0, 2, Transport.TCP, 0, false), "");
     assertThat(last(second))
-        .returns(Verdict.ALIVE, PastVerdict::verdict)
-        .returns(first.events.get(0).atEpochMillis(), PastVerdict::firstEpochMillis);
+        .returns(Verdict.ALIVE, LastVerdict::verdict)
+        .returns(first.events.get(0).atEpochMillis(), LastVerdict::firstEpochMillis);
     assertThat(second.events(ID)).containsExactly("LEFT ALIVE");
   }
 
@@ -104,7 +104,7 @@ class LastVerdictsTest {
     shard.onGone(shard.rowOf(ID), "", second.nowNanos);
     assertThat(shard.snapshot(shard.rowOf(ID), second.nowNanos).reason())
         .isEqualTo("reported a failure");
-    assertThat(shard.isOutOfSight(shard.rowOf(ID))).isFalse();
+    assertThat(shard.mayBePartitioned(shard.rowOf(ID))).isFalse();
   }
 
   @Test

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.Alert.Kind;
-import io.phial.core.alert.AlertTable.Row;
-import io.phial.node.expect.Changes.Author;
-import io.phial.node.expect.Mutes;
-import io.phial.node.expect.Mutes.Mute;
-import io.phial.node.memory.MemoriesFixture;
+import io.phial.core.alert.AlertTable.SavedAlert;
+import io.phial.node.admin.AdminWriter.Author;
+import io.phial.node.admin.Mutes;
+import io.phial.node.admin.Mutes.Mute;
+import io.phial.node.replication.MemoriesFixture;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,12 +20,13 @@ class MutedAlertsTest {
 
   private final MemoriesFixture memories = new MemoriesFixture();
   private final MemoriesFixture.Node node = memories.node("n1");
-  private final Mutes mutes = new Mutes(node.memory);
+  private final Mutes mutes = new Mutes(node.replicatedStore);
   private final long end = node.start().epochMillis() + 3_600_000;
 
-  private static Row row(Kind kind, String subject, int count, String... clients) {
+  private static SavedAlert row(Kind kind, String subject, int count, String... clients) {
     var alert = Alert.of(subject, kind, subject, count, "", 1, 0);
-    return new Row(alert, List.of(clients), 0, 0, 0, false, 0, 0, false, 0, false, false, null);
+    return new SavedAlert(
+        alert, List.of(clients), 0, 0, 0, false, 0, 0, false, 0, false, false, null);
   }
 
   @ParameterizedTest
@@ -60,9 +61,9 @@ class MutedAlertsTest {
   @Test
   void shouldNotSendWhatRecoveredDuringTheMute() {
     memories.await(mutes.put(new Mute("shop/web-", end, "", ""), ALL));
-    Row failing = row(Kind.MANY, "shop/", 1, "shop/web-1");
-    Row recovering =
-        new Row(
+    SavedAlert failing = row(Kind.MANY, "shop/", 1, "shop/web-1");
+    SavedAlert recovering =
+        new SavedAlert(
             failing.alert(), List.of(), 0, end - 1, 0, false, 0, 0, false, 0, false, false, null);
 
     assertThat(mutes.apply(List.of(failing), end - 2)).accepts(failing.alert());
@@ -75,7 +76,7 @@ class MutedAlertsTest {
   @Test
   void shouldAlsoEndAMuteThatThisNodeHasNotHeardOf() {
     MemoriesFixture.Node other = memories.node("n2");
-    Mutes copy = new Mutes(other.memory);
+    Mutes copy = new Mutes(other.replicatedStore);
     other.start();
     memories.await(mutes.put(new Mute("shop", end, "first", ""), ALL));
     other.isCutOff = true;
@@ -94,7 +95,7 @@ class MutedAlertsTest {
     String longest = "\"".repeat(128);
     memories.await(mutes.put(new Mute(longest, end, longest, ""), ALL));
     MemoriesFixture.Node other = memories.node("n2");
-    Mutes copy = new Mutes(other.memory);
+    Mutes copy = new Mutes(other.replicatedStore);
     other.start();
     memories.pass(2_000);
     assertThat(copy.active()).containsExactly(new Mute(longest, end, longest, ALL.name()));
@@ -102,7 +103,7 @@ class MutedAlertsTest {
 
   @Test
   void shouldKeepAPlannedMuteApartFromThePresentOne() {
-    Row failing = row(Kind.CLIENT, "shop/db", 1);
+    SavedAlert failing = row(Kind.CLIENT, "shop/db", 1);
     memories.await(mutes.put(new Mute("shop", end + 10, end + 20, "upgrade", ""), ALL));
     memories.await(mutes.put(new Mute("shop", end, "", ""), ALL));
     assertThat(mutes.until(failing, end - 1)).isEqualTo(end);

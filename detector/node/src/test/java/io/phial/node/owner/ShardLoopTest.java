@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.core.blind.BlindCause;
-import io.phial.core.blind.Blindness;
+import io.phial.core.blind.ProlongedBlindness;
 import io.phial.core.placement.View;
 import io.phial.core.spec.ClientSpec;
-import io.phial.node.store.RecordingStore;
+import io.phial.node.cluster.RecordingStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;
@@ -163,7 +163,7 @@ class ShardLoopTest {
     tick(Duration.ofSeconds(55));
     assertThat(parts.shards.waitingNanos(parts.nowNanos)).isGreaterThan(50_000_000_000L);
     assertThat(shard.shard().blindness(parts.nowNanos))
-        .extracting(Blindness::cause)
+        .extracting(ProlongedBlindness::cause)
         .containsExactly(BlindCause.LATE_REPORTS);
   }
 
@@ -193,7 +193,7 @@ class ShardLoopTest {
     assertThat(shard.shard().blindness(parts.nowNanos)).isEmpty();
     tick(Duration.ofSeconds(30));
     assertThat(shard.shard().blindness(parts.nowNanos))
-        .extracting(Blindness::cause)
+        .extracting(ProlongedBlindness::cause)
         .containsExactly(BlindCause.STALL);
     tick(Duration.ofSeconds(90));
     assertThat(shard.shard().count(Verdict.DEAD)).isEqualTo(19_001);

@@ -5,12 +5,13 @@ import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.common.Nanos;
-import io.phial.core.memory.Row;
 import io.phial.core.owner.Owner;
 import io.phial.core.owner.Takeover;
 import io.phial.core.placement.Placement;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
+import io.phial.core.record.ServiceState;
+import io.phial.core.replication.Row;
 import io.phial.core.report.Caller;
 import io.phial.core.report.ConnectionDetails;
 import io.phial.core.report.Message;
@@ -19,7 +20,6 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.Router;
-import io.phial.core.saved.ServiceState;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
 import io.phial.core.spec.ClientSpec;
@@ -28,18 +28,18 @@ import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.StreamPacket;
+import io.phial.node.cluster.RecordingBus;
+import io.phial.node.cluster.RecordingStore;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.eventloop.DedicatedEventLoop;
+import io.phial.node.eventloop.Loop;
+import io.phial.node.eventloop.VertxLoop;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.gossip.MembershipSource;
-import io.phial.node.memory.ContextLoop;
-import io.phial.node.memory.Loop;
-import io.phial.node.memory.MemoriesFixture;
-import io.phial.node.sockets.DedicatedEventLoop;
-import io.phial.node.store.RecordingBus;
-import io.phial.node.store.RecordingStore;
+import io.phial.node.replication.MemoriesFixture;
 import io.phial.node.view.SlotOwners;
 import io.phial.protocol.SessionMasterSecret;
 import io.phial.protocol.Tickets;
@@ -77,7 +77,7 @@ public final class ShardsFixture {
   private final MemoriesFixture memories = new MemoriesFixture();
   private final ClientStore clients =
       new ClientStore(
-          memories.node("n1").start().memory,
+          memories.node("n1").start().replicatedStore,
           Nanos.SECOND,
           new RecordingStore(),
           new RecordingStore(),
@@ -153,7 +153,7 @@ public final class ShardsFixture {
     }
 
     @Override
-    public long horizonNanos() {
+    public long watermarkNanos() {
       return isStarted ? System.nanoTime() : nowNanos;
     }
 
@@ -237,7 +237,7 @@ public final class ShardsFixture {
     shards
         .all()
         .forEach(
-            it -> ((ShardThread) it.loop()).real = new ContextLoop(DedicatedEventLoop.of(vertx)));
+            it -> ((ShardThread) it.loop()).real = new VertxLoop(DedicatedEventLoop.of(vertx)));
     shards.start();
     return Future.succeededFuture();
   }

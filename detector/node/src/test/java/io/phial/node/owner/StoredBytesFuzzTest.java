@@ -5,15 +5,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.phial.Verdict;
 import io.phial.common.MalformedFrameException;
 import io.phial.core.placement.ViewCodec;
-import io.phial.core.saved.ClientRecord;
-import io.phial.core.saved.ClientRecordCodec;
-import io.phial.core.saved.MalformedRecordException;
-import io.phial.core.saved.SavedChecks;
-import io.phial.core.saved.Timing;
+import io.phial.core.record.ClientRecord;
+import io.phial.core.record.ClientRecordCodec;
+import io.phial.core.record.MalformedRecordException;
+import io.phial.core.record.SavedChecks;
+import io.phial.core.record.ServiceTiming;
 import io.phial.node.ClientEndpoints;
-import io.phial.node.api.ClientRow;
-import io.phial.node.api.ClientsAnswer;
+import io.phial.node.api.ClientJson;
 import io.phial.node.api.ClientsQuery;
+import io.phial.node.api.ClientsResponse;
 import io.phial.node.api.Json;
 import io.phial.protocol.CheckResults;
 import io.phial.testkit.Fuzz;
@@ -53,8 +53,8 @@ class StoredBytesFuzzTest {
     List<byte[]> valid = List.of(ClientRecordCodec.encode(RECORD));
     Fuzz.check(
         new Fuzz(seed).bytes(valid), ClientRecordCodec::decode, MalformedRecordException.class);
-    byte[] timings = Timing.encode(List.of(Timing.of(RECORD, 4)), 0);
-    Timing.decode(new Fuzz(seed).bytes(List.of(timings)), 0L);
+    byte[] timings = ServiceTiming.encode(List.of(ServiceTiming.of(RECORD, 4)), 0);
+    ServiceTiming.decode(new Fuzz(seed).bytes(List.of(timings)), 0L);
   }
 
   @Property(tries = 2_000)
@@ -79,14 +79,14 @@ class StoredBytesFuzzTest {
     Fuzz.check(
         bytes,
         json -> {
-          String id = Json.decode(json, ClientRow.class).id();
+          String id = Json.decode(json, ClientJson.class).id();
           Json.encode(id + id.length());
         },
         IllegalArgumentException.class);
     Fuzz.check(
         bytes,
         json -> {
-          List<ClientRow> rows = Json.decode(json, ClientsAnswer.class).clients();
+          List<ClientJson> rows = Json.decode(json, ClientsResponse.class).clients();
           Json.encode(rows);
         },
         IllegalArgumentException.class);

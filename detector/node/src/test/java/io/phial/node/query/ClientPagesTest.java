@@ -6,13 +6,13 @@ import io.phial.Verdict;
 import io.phial.core.PayloadText;
 import io.phial.core.spec.ClientSpec;
 import io.phial.node.NodeFixture;
-import io.phial.node.api.ClientRow;
-import io.phial.node.api.ClientsAnswer;
+import io.phial.node.api.ClientJson;
 import io.phial.node.api.ClientsQuery;
+import io.phial.node.api.ClientsResponse;
 import io.phial.node.auth.Rights;
+import io.phial.node.cluster.RecordingStore;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.ShardsFixture;
-import io.phial.node.store.RecordingStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.charset.StandardCharsets;
@@ -65,23 +65,23 @@ class ClientPagesTest {
     return new ClientsQuery(null, limit, after, true, "");
   }
 
-  private Future<ClientsAnswer> page(ClientsQuery query) {
-    return pages.page(query).map(Part::value);
+  private Future<ClientsResponse> page(ClientsQuery query) {
+    return pages.page(query).map(PartialResult::value);
   }
 
   private static <T> T answer(Future<T> page) {
     return page.toCompletionStage().toCompletableFuture().orTimeout(1, TimeUnit.MINUTES).join();
   }
 
-  private static List<String> ids(ClientsAnswer answer) {
-    return answer.clients().stream().map(ClientRow::id).toList();
+  private static List<String> ids(ClientsResponse answer) {
+    return answer.clients().stream().map(ClientJson::id).toList();
   }
 
   @Test
   void shouldListAllPageByPage() {
     List<String> all = new ArrayList<>();
     for (String after = ""; all.size() < CLIENTS; after = all.get(all.size() - 1)) {
-      ClientsAnswer page = answer(page(query(2_500, after)));
+      ClientsResponse page = answer(page(query(2_500, after)));
       assertThat(page.total()).isEqualTo(CLIENTS);
       assertThat(page.clients()).isNotEmpty();
       all.addAll(ids(page));
@@ -96,7 +96,7 @@ class ClientPagesTest {
         shard
             .ask(
                 (loop, now) -> {
-                  Future<ClientsAnswer> page = page(query(CLIENTS, ""));
+                  Future<ClientsResponse> page = page(query(CLIENTS, ""));
                   return loop.ask((again, later) -> page.isComplete());
                 })
             .compose(asked -> asked);
@@ -114,7 +114,7 @@ class ClientPagesTest {
 
   @Test
   void shouldFillThePageThoughSomeOfItGoMeanwhile() {
-    Future<ClientsAnswer> page = page(query(1_000, ""));
+    Future<ClientsResponse> page = page(query(1_000, ""));
     for (int i = 0; i < 100; i++) {
       String id = id(i);
       parts.shards.ofId(id).later(1 + i / 20, (loop, now) -> drop(id));
@@ -130,7 +130,7 @@ class ClientPagesTest {
       }
     }
     for (int i = 0; i < 20; i++) {
-      Future<ClientsAnswer> page = page(query(CLIENTS, ""));
+      Future<ClientsResponse> page = page(query(CLIENTS, ""));
       assertThat(ids(answer(page))).hasSize(CLIENTS / 10).doesNotHaveDuplicates();
     }
   }
@@ -141,13 +141,13 @@ class ClientPagesTest {
         .shards
         .ofId(id(3))
         .command((loop, now) -> loop.shard().onGoodbye(loop.shard().rowOf(id(3)), now));
-    Future<ClientsAnswer> all = page(query(0, ""));
-    Future<ClientsAnswer> left = page(new ClientsQuery(Verdict.LEFT, 0, "", true, ""));
-    Future<ClientsAnswer> some = page(new ClientsQuery(null, 0, "", true, "c0000*"));
+    Future<ClientsResponse> all = page(query(0, ""));
+    Future<ClientsResponse> left = page(new ClientsQuery(Verdict.LEFT, 0, "", true, ""));
+    Future<ClientsResponse> some = page(new ClientsQuery(null, 0, "", true, "c0000*"));
 
-    assertThat(answer(all)).isEqualTo(new ClientsAnswer(CLIENTS, false, List.of()));
-    assertThat(answer(left)).isEqualTo(new ClientsAnswer(1, false, List.of()));
-    assertThat(answer(some)).isEqualTo(new ClientsAnswer(10, false, List.of()));
+    assertThat(answer(all)).isEqualTo(new ClientsResponse(CLIENTS, false, List.of()));
+    assertThat(answer(left)).isEqualTo(new ClientsResponse(1, false, List.of()));
+    assertThat(answer(some)).isEqualTo(new ClientsResponse(10, false, List.of()));
   }
 
   @Test
@@ -176,7 +176,7 @@ class ClientPagesTest {
 
   private List<String> idsWith(String prefix) {
     return answer(page(new ClientsQuery(null, 9, "", true, prefix))).clients().stream()
-        .map(ClientRow::id)
+        .map(ClientJson::id)
         .toList();
   }
 }

@@ -2,7 +2,7 @@ package io.phial.node.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.node.api.GroupsAnswer;
+import io.phial.node.api.GroupsResponse;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -15,7 +15,7 @@ class GroupScanTest implements GroupScan.Source {
   private static final int SLOTS = 7;
 
   private final GroupScan scan = new GroupScan();
-  private final List<Promise<Part<GroupsAnswer>>> scans = new ArrayList<>();
+  private final List<Promise<PartialResult<GroupsResponse>>> scans = new ArrayList<>();
   private int clients = 100;
 
   /** Both scans end at once, so only the number of clients tells them apart. */
@@ -39,8 +39,8 @@ class GroupScanTest implements GroupScan.Source {
 
   @Test
   void shouldNotCallACountCompleteThatLacksANewGroup() {
-    Future<Part<GroupsAnswer>> before = scan.get(this, of("a"));
-    Future<Part<GroupsAnswer>> meanwhile = scan.get(this, of("a", "b"));
+    Future<PartialResult<GroupsResponse>> before = scan.get(this, of("a"));
+    Future<PartialResult<GroupsResponse>> meanwhile = scan.get(this, of("a", "b"));
     finish(of("a"));
 
     assertThat(before.result().slots()).isEqualTo(SLOTS);
@@ -51,16 +51,18 @@ class GroupScanTest implements GroupScan.Source {
     assertThat(scan.get(this, of("a", "b")).await().slots()).isEqualTo(SLOTS);
   }
 
-  private static GroupTally.Query of(String... groups) {
-    return new GroupTally.Query("", List.of("*"), Set.of(groups), true);
+  private static GroupCounts.Query of(String... groups) {
+    return new GroupCounts.Query("", List.of("*"), Set.of(groups), true);
   }
 
-  private void finish(GroupTally.Query query) {
-    scans.get(scans.size() - 1).complete(new Part<>(new GroupTally(query).answer(), SLOTS));
+  private void finish(GroupCounts.Query query) {
+    scans
+        .get(scans.size() - 1)
+        .complete(new PartialResult<>(new GroupCounts(query).answer(), SLOTS));
   }
 
   @Override
-  public Future<Part<GroupsAnswer>> count(GroupTally.Query query) {
+  public Future<PartialResult<GroupsResponse>> count(GroupCounts.Query query) {
     scans.add(Promise.promise());
     return scans.get(scans.size() - 1).future();
   }

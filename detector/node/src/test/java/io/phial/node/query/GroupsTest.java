@@ -5,20 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.Verdict;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
-import io.phial.core.saved.ClientRecord;
+import io.phial.core.record.ClientRecord;
 import io.phial.core.shard.Shard;
 import io.phial.core.spec.ClientSpec;
 import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.node.NodeFixture;
-import io.phial.node.api.GroupsAnswer;
-import io.phial.node.api.GroupsAnswer.Group;
+import io.phial.node.api.GroupsResponse;
+import io.phial.node.api.GroupsResponse.Group;
 import io.phial.node.auth.Rights;
-import io.phial.node.disk.SavedNodeState;
+import io.phial.node.cluster.ClusterBackend;
+import io.phial.node.cluster.RecordingStore;
+import io.phial.node.database.NodeStateTables;
 import io.phial.node.owner.ShardsFixture;
-import io.phial.node.store.ClusterBackend;
-import io.phial.node.store.RecordingStore;
 import io.phial.protocol.FailedCheck;
 import io.vertx.core.Vertx;
 import java.time.Duration;
@@ -55,7 +55,7 @@ class GroupsTest {
         parts.shards,
         new ClusterBackend(store, parts.bus, null),
         ShardsFixture.members(() -> new GossipLoop.Snapshot(members, false, true, 1)),
-        () -> SavedNodeState.NONE,
+        () -> NodeStateTables.NONE,
         List::of);
   }
 
@@ -94,7 +94,7 @@ class GroupsTest {
     Stream.of(ids).forEach(id -> shard(id).register(spec(id), System.nanoTime()));
   }
 
-  private GroupsAnswer groups(String prefix, int limit, String... readable) throws Exception {
+  private GroupsResponse groups(String prefix, int limit, String... readable) throws Exception {
     if (!isStarted) {
       isStarted = true;
       NodeFixture.await(first.start(vertx));
@@ -116,7 +116,7 @@ class GroupsTest {
             new FailedCheck(FailedCheck.State.STARTING, 0, "refused"),
             System.nanoTime());
 
-    GroupsAnswer shop = groups("shop/", 9, "*");
+    GroupsResponse shop = groups("shop/", 9, "*");
 
     assertThat(shop.partial()).isFalse();
     assertThat(shop.groups())
@@ -142,7 +142,7 @@ class GroupsTest {
       alive("device-" + i + "/power");
     }
 
-    GroupsAnswer top = groups("", 10, "*");
+    GroupsResponse top = groups("", 10, "*");
 
     assertThat(top.groups()).hasSize(10);
     assertThat(top.groups().get(0).id()).isEqualTo("z");
@@ -179,7 +179,7 @@ class GroupsTest {
     groups("", 0, "*");
     var counts = new PrefixCounts(queries, "n1", first.bus);
     for (int i = 0; i < 300; i++) {
-      var query = new GroupTally.Query("p" + i, List.of("*"), i % 2 == 0 ? null : Set.of(), false);
+      var query = new GroupCounts.Query("p" + i, List.of("*"), i % 2 == 0 ? null : Set.of(), false);
       NodeFixture.await(counts.groups(query, 9));
     }
     assertThat(counts).extracting("lists", InstanceOfAssertFactories.MAP).hasSize(128);

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.membership.net.GossipLoop;
 import io.phial.node.NodeFixture;
-import io.phial.node.disk.SavedNodeState;
+import io.phial.node.cluster.ClusterBackend;
+import io.phial.node.cluster.RecordingStore;
+import io.phial.node.database.NodeStateTables;
 import io.phial.node.owner.ShardsFixture;
-import io.phial.node.store.ClusterBackend;
-import io.phial.node.store.RecordingStore;
 import io.vertx.core.Vertx;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -28,7 +28,7 @@ class ReadinessTest {
           parts.shards,
           new ClusterBackend(store, parts.bus, null),
           ShardsFixture.members(() -> gossip),
-          () -> SavedNodeState.NONE,
+          () -> NodeStateTables.NONE,
           () -> List.of("a problem"));
 
   @BeforeEach

@@ -8,14 +8,14 @@ import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.node.NodeFixture;
-import io.phial.node.api.SummaryAnswer;
-import io.phial.node.api.TraceAnswer;
+import io.phial.node.api.SummaryResponse;
+import io.phial.node.api.TraceResponse;
 import io.phial.node.auth.Rights;
-import io.phial.node.disk.SavedNodeState;
+import io.phial.node.cluster.ClusterBackend;
+import io.phial.node.cluster.RecordingStore;
+import io.phial.node.database.NodeStateTables;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.owner.ShardsFixture;
-import io.phial.node.store.ClusterBackend;
-import io.phial.node.store.RecordingStore;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -75,7 +75,7 @@ class SummaryAndTracesTest {
             node.shards,
             new ClusterBackend(store, node.bus, null),
             members(node),
-            () -> SavedNodeState.NONE,
+            () -> NodeStateTables.NONE,
             () -> List.of("problem of " + node.id));
     started.serve();
     node.adopt(view);
@@ -99,7 +99,7 @@ class SummaryAndTracesTest {
   @Test
   void shouldShareOneRoundAmongViewers() throws Exception {
     first.bus.asked.clear();
-    SummaryAnswer answer = NodeFixture.await(summary.get(0));
+    SummaryResponse answer = NodeFixture.await(summary.get(0));
     assertThat(NodeFixture.await(summary.get(1))).isSameAs(answer);
     assertThat(first.bus.asked).containsExactly("n2 summary", "n3 summary");
     assertThat(answer.clients()).hasSize(5).containsEntry(Verdict.ALIVE, 3L);
@@ -114,7 +114,7 @@ class SummaryAndTracesTest {
     third.bus.serve("summary", request -> Promise.<Buffer>promise().future());
     assertThat(NodeFixture.await(summary.get(SECOND)).nodes().get(2).answered()).isTrue();
 
-    SummaryAnswer answer = NodeFixture.await(summary.get(3 * SECOND));
+    SummaryResponse answer = NodeFixture.await(summary.get(3 * SECOND));
     assertThat(answer.partial()).isTrue();
     assertThat(answer.clients()).containsEntry(Verdict.ALIVE, 2L);
     assertThat(answer.nodes().get(2).answered()).isFalse();
@@ -126,30 +126,32 @@ class SummaryAndTracesTest {
     first.bus.others.remove("n3");
     second.bus.others.put("n3", third.bus);
     assertThat(NodeFixture.await(summary.get(0)).nodes().get(2).peers())
-        .extracting(SummaryAnswer.Peer::id)
+        .extracting(SummaryResponse.Peer::id)
         .containsExactly("n1", "n2");
   }
 
   @Test
   void shouldCountOnlyWhatTheCallerMayRead() throws Exception {
     List<String> read = List.of(ShardsFixture.idOf(view, "n2", 0));
-    Future<SummaryAnswer> asked = queries.summary(new Rights("a", List.of(), read, false, 0));
+    Future<SummaryResponse> asked = queries.summary(new Rights("a", List.of(), read, false, 0));
     List.of(first, second, third).forEach(ShardsFixture::turn);
-    SummaryAnswer answer = NodeFixture.await(asked);
+    SummaryResponse answer = NodeFixture.await(asked);
     assertThat(answer.clients()).hasSize(5).containsEntry(Verdict.ALIVE, 1L);
-    assertThat(answer.nodes()).extracting(SummaryAnswer.Node::clients).containsExactly(0L, 1L, 0L);
+    assertThat(answer.nodes())
+        .extracting(SummaryResponse.Node::clients)
+        .containsExactly(0L, 1L, 0L);
     assertThat(answer.mistakes()).isNull();
     assertThat(answer.beatsPerSecond()).isNull();
   }
 
   @Test
   void shouldReadATraceFromTheOwner() {
-    Future<Optional<TraceAnswer>> known = queries.trace(ShardsFixture.idOf(view, "n2", 0));
-    Future<Optional<TraceAnswer>> unknown = queries.trace("nobody");
+    Future<Optional<TraceResponse>> known = queries.trace(ShardsFixture.idOf(view, "n2", 0));
+    Future<Optional<TraceResponse>> unknown = queries.trace("nobody");
     // The second round reads the trace, and confirms that no slot could hide the unknown client.
     List.of(first, second, third, first, second, third).forEach(ShardsFixture::turn);
 
-    TraceAnswer trace = known.result().orElseThrow();
+    TraceResponse trace = known.result().orElseThrow();
     assertThat(trace.beats()).containsExactly(trace.since());
     assertThat(trace.graceMs()).isEqualTo(9000);
     assertThat(trace.deadAt()).isEqualTo(trace.since() + 10_000);

@@ -12,17 +12,17 @@ import io.phial.node.NodeFixture;
 import io.phial.node.api.ClientsQuery;
 import io.phial.node.api.NodeQueries.UndecidedException;
 import io.phial.node.auth.Rights;
-import io.phial.node.disk.SavedNodeState;
+import io.phial.node.cluster.ClusterBackend;
+import io.phial.node.cluster.RecordingStore;
+import io.phial.node.database.NodeStateTables;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventJournal.Stamped;
 import io.phial.node.events.EventOrigin;
 import io.phial.node.events.StatusFeed;
-import io.phial.node.events.StatusFeed.Present;
 import io.phial.node.events.StatusFeed.Status;
+import io.phial.node.events.StatusFeed.Statuses;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.owner.ShardsFixture;
-import io.phial.node.store.ClusterBackend;
-import io.phial.node.store.RecordingStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;
@@ -56,7 +56,7 @@ class WholeAnswersTest {
         parts.shards,
         new ClusterBackend(store, parts.bus, null),
         ShardsFixture.members(this::gossip),
-        () -> SavedNodeState.NONE,
+        () -> NodeStateTables.NONE,
         List::of);
   }
 
@@ -89,7 +89,7 @@ class WholeAnswersTest {
     var one = answer(queries.find(theirs));
     assertThat(Stream.ofNullable(one.row()).map(row -> row.id())).containsExactly(ids);
     assertThat(one.isWhole()).isEqualTo(isWhole);
-    Present all = answer(status.page("", 10));
+    Statuses all = answer(status.page("", 10));
     assertThat(all.statuses()).extracting(Status::id).containsExactly(ids);
     assertThat(all.isWhole()).isEqualTo(isWhole);
     assertThat(answer(status.page("", 0)).isWhole()).isEqualTo(isWhole);

@@ -8,7 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.Verdict;
-import io.phial.core.memory.Row;
+import io.phial.core.record.ServiceState;
+import io.phial.core.replication.Row;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Message;
 import io.phial.core.report.Reply;
@@ -17,21 +18,20 @@ import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.ConnectionListener;
 import io.phial.core.routing.Router;
-import io.phial.core.saved.ServiceState;
 import io.phial.core.spec.ClientSpec;
 import io.phial.membership.wire.StreamPacket;
+import io.phial.node.cluster.RecordingStore;
 import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.eventloop.DedicatedEventLoop;
+import io.phial.node.eventloop.Loop;
+import io.phial.node.eventloop.VertxLoop;
 import io.phial.node.events.VerdictEvent;
-import io.phial.node.memory.ContextLoop;
-import io.phial.node.memory.Loop;
-import io.phial.node.memory.MemoriesFixture;
 import io.phial.node.owner.ClientStore;
 import io.phial.node.owner.Shards;
 import io.phial.node.owner.ShardsFixture;
+import io.phial.node.replication.MemoriesFixture;
 import io.phial.node.sockets.AdmissionBacklog;
-import io.phial.node.sockets.DedicatedEventLoop;
-import io.phial.node.store.RecordingStore;
 import io.phial.protocol.SessionMasterSecret;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -57,7 +57,7 @@ class RoutingTest {
   private final MemoriesFixture memories = new MemoriesFixture();
   private final ClientStore clients =
       new ClientStore(
-          memories.node("n1").start().memory,
+          memories.node("n1").start().replicatedStore,
           SECOND,
           new RecordingStore(),
           new RecordingStore(),
@@ -94,7 +94,7 @@ class RoutingTest {
   }
 
   private Loop newLoop() {
-    return new ContextLoop(DedicatedEventLoop.of(vertx));
+    return new VertxLoop(DedicatedEventLoop.of(vertx));
   }
 
   @AfterEach
@@ -209,8 +209,8 @@ class RoutingTest {
     }
 
     @Override
-    public long horizonNanos() {
-      return routing.horizonNanos();
+    public long watermarkNanos() {
+      return routing.watermarkNanos();
     }
 
     @Override

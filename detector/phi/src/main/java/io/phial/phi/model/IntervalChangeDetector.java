@@ -32,52 +32,54 @@ final class IntervalChangeDetector {
    * @param beats how far the sequence number advanced, 0 if unknown
    */
   static boolean onGap(long[] state, int at, long gapNanos, int beats) {
-    long interval = History.intervalNanos(state, at);
+    long interval = ArrivalHistory.intervalNanos(state, at);
     double gap = beats > 1 ? (double) gapNanos / beats : gapNanos;
-    int backlog = History.backlog(state, at);
+    int backlog = ArrivalHistory.backlog(state, at);
     if (gap > (1 + TOLERANCE) * interval) {
       long overdue = Math.round(gap / interval) - 1;
-      History.backlog(state, at, backlog + overdue);
+      ArrivalHistory.backlog(state, at, backlog + overdue);
       return onOddGap(state, at, gap, beats > 0 ? LONGER_GAPS : gapsBeyondLoss(state, at, overdue));
     }
     if (gap < (1 - TOLERANCE) * interval) {
-      History.backlog(state, at, backlog - 1);
+      ArrivalHistory.backlog(state, at, backlog - 1);
       if (backlog == 0 && gap >= Math.min(DRAIN_NANOS_MAX, DRAIN_INTERVALS_MAX * interval)) {
         return onOddGap(state, at, gap, SHORTER_GAPS);
       }
     } else {
-      History.backlog(state, at, backlog / 2);
-      if (History.isFoundOut(state, at)) {
-        History.intervalNanos(state, at, interval + (long) (REFINE * (gap - interval)));
+      ArrivalHistory.backlog(state, at, backlog / 2);
+      if (ArrivalHistory.isIntervalOverridden(state, at)) {
+        ArrivalHistory.intervalNanos(state, at, interval + (long) (REFINE * (gap - interval)));
       }
     }
-    History.oddGaps(state, at, 0, 0);
+    ArrivalHistory.oddGaps(state, at, 0, 0);
     return false;
   }
 
   /** Forgets what pointed to another interval. */
   static void reset(long[] state, int at) {
-    History.oddGaps(state, at, 0, 0);
-    History.backlog(state, at, 0);
+    ArrivalHistory.oddGaps(state, at, 0, 0);
+    ArrivalHistory.backlog(state, at, 0);
   }
 
   /** Returns how many gaps in a row, each with so many beats missing, cannot be loss. */
   private static int gapsBeyondLoss(long[] state, int at, long missing) {
-    double phi = -Math.log10(Math.max(LOSS_RATE_MIN, History.lossRate(state, at))) * missing;
+    double phi = -Math.log10(Math.max(LOSS_RATE_MIN, ArrivalHistory.lossRate(state, at))) * missing;
     return (int) Math.max(LONGER_GAPS, Math.min(GAPS_MAX, Math.ceil(PHI_TOGETHER / phi)));
   }
 
   private static boolean onOddGap(long[] state, int at, double gap, int needed) {
-    double before = History.oddGapNanos(state, at);
-    int count = Math.abs(gap - before) <= TOLERANCE * before ? History.oddGaps(state, at) + 1 : 1;
+    double before = ArrivalHistory.oddGapNanos(state, at);
+    int count =
+        Math.abs(gap - before) <= TOLERANCE * before ? ArrivalHistory.oddGaps(state, at) + 1 : 1;
     double mean = before + (gap - before) / count;
     if (count < needed) {
-      History.oddGaps(state, at, count, mean);
+      ArrivalHistory.oddGaps(state, at, count, mean);
       return false;
     }
     // The mean was kept as a float, so equal gaps are more exact than it is.
-    History.intervalNanos(state, at, (long) (Math.abs(gap - mean) < mean / 1e6 ? gap : mean));
-    History.foundOut(state, at, true);
+    ArrivalHistory.intervalNanos(
+        state, at, (long) (Math.abs(gap - mean) < mean / 1e6 ? gap : mean));
+    ArrivalHistory.setIntervalOverridden(state, at, true);
     reset(state, at);
     return true;
   }

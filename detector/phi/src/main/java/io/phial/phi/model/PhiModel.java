@@ -93,27 +93,27 @@ public final class PhiModel {
     state[at + 1] = 0;
     state[at + 2] = 0;
     state[at + 3] = 0;
-    History.gaps(state, at, FIRST_BEATS);
+    ArrivalHistory.gaps(state, at, FIRST_BEATS);
     changeInterval(state, at, intervalNanos, nowNanos);
   }
 
   /** Applies an announced interval and restarts the silence. Keeps the history. */
   public static void changeInterval(long[] state, int at, long intervalNanos, long nowNanos) {
-    long beforeNanos = History.intervalNanos(state, at);
+    long beforeNanos = ArrivalHistory.intervalNanos(state, at);
     revertInterval(state, at, intervalNanos);
     if (intervalNanos < beforeNanos) {
       // A few beats lost at a long interval must not count as hundreds at a short one.
-      double ratio = (double) History.intervalNanos(state, at) / beforeNanos;
-      History.stallNanos(state, at, History.stallNanos(state, at) * ratio);
+      double ratio = (double) ArrivalHistory.intervalNanos(state, at) / beforeNanos;
+      ArrivalHistory.stallNanos(state, at, ArrivalHistory.stallNanos(state, at) * ratio);
     }
-    History.lastNanos(state, at, nowNanos);
-    History.unphased(state, at, true);
+    ArrivalHistory.lastNanos(state, at, nowNanos);
+    ArrivalHistory.unphased(state, at, true);
   }
 
   /** Replaces an interval that was just found out. The silence goes on. */
   public static void revertInterval(long[] state, int at, long intervalNanos) {
-    History.intervalNanos(state, at, intervalNanos);
-    History.foundOut(state, at, false);
+    ArrivalHistory.intervalNanos(state, at, intervalNanos);
+    ArrivalHistory.setIntervalOverridden(state, at, false);
     IntervalChangeDetector.reset(state, at);
   }
 
@@ -124,49 +124,51 @@ public final class PhiModel {
    *     whole intervals
    */
   public static void onArrival(long[] state, int at, long nowNanos, int beats) {
-    long gapNanos = nowNanos - History.lastNanos(state, at);
-    if (History.isUnphased(state, at)) {
+    long gapNanos = nowNanos - ArrivalHistory.lastNanos(state, at);
+    if (ArrivalHistory.isUnphased(state, at)) {
       // This beat may also end an announced silence early, so the time may move back.
-      History.unphased(state, at, false);
-      History.lastNanos(state, at, nowNanos);
+      ArrivalHistory.unphased(state, at, false);
+      ArrivalHistory.lastNanos(state, at, nowNanos);
       return;
     }
     if (gapNanos <= 0) {
       return;
     }
-    long intervalNanos = History.intervalNanos(state, at);
+    long intervalNanos = ArrivalHistory.intervalNanos(state, at);
     if (IntervalChangeDetector.onGap(state, at, gapNanos, beats)) {
-      if (History.intervalNanos(state, at) > intervalNanos) {
+      if (ArrivalHistory.intervalNanos(state, at) > intervalNanos) {
         unlearn(state, at, beats > 0);
       }
     } else if (isTelling(state, at, gapNanos)) {
       learnStall(state, at, gapNanos);
       learnLoss(state, at, beats > 0 ? beats : beatsIn(gapNanos, intervalNanos));
     }
-    History.lastNanos(state, at, nowNanos);
+    ArrivalHistory.lastNanos(state, at, nowNanos);
   }
 
   /**
    * The gaps that showed a longer interval were taken for stalls, and unless numbered, for loss.
    */
   private static void unlearn(long[] state, int at, boolean isNumbered) {
-    double oneLossNanos = SilenceLimits.ONE_LOSS_INTERVALS * History.intervalNanos(state, at);
-    if (History.stallNanos(state, at) <= oneLossNanos) {
-      History.stallNanos(state, at, 0);
+    double oneLossNanos =
+        SilenceLimits.ONE_LOSS_INTERVALS * ArrivalHistory.intervalNanos(state, at);
+    if (ArrivalHistory.stallNanos(state, at) <= oneLossNanos) {
+      ArrivalHistory.stallNanos(state, at, 0);
     }
     if (!isNumbered) {
-      History.lossRate(state, at, 0);
-      History.gaps(state, at, FIRST_BEATS);
+      ArrivalHistory.lossRate(state, at, 0);
+      ArrivalHistory.gaps(state, at, FIRST_BEATS);
     }
   }
 
   private static boolean isTelling(long[] state, int at, long gapNanos) {
-    long intervalNanos = History.intervalNanos(state, at);
+    long intervalNanos = ArrivalHistory.intervalNanos(state, at);
     // A very short gap comes from a queue that drains, and the stall before it is counted already.
     boolean isBurst = gapNanos < intervalNanos / 4;
     // A sender that never stalled, and then is silent beyond the ceiling, was really away.
     boolean isAbsence =
-        gapNanos > SilenceLimits.ceilingNanos(intervalNanos) && History.stallNanos(state, at) == 0;
+        gapNanos > SilenceLimits.ceilingNanos(intervalNanos)
+            && ArrivalHistory.stallNanos(state, at) == 0;
     return !isBurst && !isAbsence;
   }
 
@@ -178,8 +180,8 @@ public final class PhiModel {
 
   /** Remembers the longest recent stall. One that follows another counts up to twice. */
   private static void learnStall(long[] state, int at, long gapNanos) {
-    long intervalNanos = History.intervalNanos(state, at);
-    double stallNanos = History.stallNanos(state, at) * (1 - 1.0 / MEMORY_BEATS);
+    long intervalNanos = ArrivalHistory.intervalNanos(state, at);
+    double stallNanos = ArrivalHistory.stallNanos(state, at) * (1 - 1.0 / MEMORY_BEATS);
     if (gapNanos > SilenceLimits.ONE_LOSS_INTERVALS * intervalNanos
         && lossPhi(state, at, gapNanos, false) > STALL_PHI) {
       double outageNanos =
@@ -191,24 +193,24 @@ public final class PhiModel {
       // Repeated outages must not raise it without limit, or it would take too long to fade.
       stallNanos = Math.min(stallNanos, SilenceLimits.ceilingNanos(intervalNanos) * 2.0);
     }
-    History.stallNanos(state, at, stallNanos < intervalNanos / 4.0 ? 0 : stallNanos);
+    ArrivalHistory.stallNanos(state, at, stallNanos < intervalNanos / 4.0 ? 0 : stallNanos);
   }
 
   private static void learnLoss(long[] state, int at, long beats) {
-    int gaps = Math.min(History.gaps(state, at) + 1, MEMORY_BEATS);
-    History.gaps(state, at, gaps);
-    double rate = History.lossRate(state, at);
+    int gaps = Math.min(ArrivalHistory.gaps(state, at) + 1, MEMORY_BEATS);
+    ArrivalHistory.gaps(state, at, gaps);
+    double rate = ArrivalHistory.lossRate(state, at);
     if (beats > 1 || rate > 0) {
       long sent = Math.min(beats, GAP_BEATS_MAX);
       rate += (sent - 1 - sent * rate) / gaps;
-      History.lossRate(state, at, rate < LOSS_RATE_MIN ? 0 : rate);
+      ArrivalHistory.lossRate(state, at, rate < LOSS_RATE_MIN ? 0 : rate);
     }
   }
 
   /** Records an arrival without learning from it, because the receiver disturbed the gap. */
   public static void onQueued(long[] state, int at, long nowNanos) {
-    if (nowNanos - History.lastNanos(state, at) > 0) {
-      History.lastNanos(state, at, nowNanos);
+    if (nowNanos - ArrivalHistory.lastNanos(state, at) > 0) {
+      ArrivalHistory.lastNanos(state, at, nowNanos);
     }
   }
 
@@ -222,13 +224,13 @@ public final class PhiModel {
    * 10 s on, such a sender reaches phi 8 at the default floor, unless it has missed a beat.
    */
   public static double phi(long[] state, int at, long nowNanos, boolean isConnected) {
-    long intervalNanos = History.intervalNanos(state, at);
-    long silenceNanos = nowNanos - History.lastNanos(state, at);
+    long intervalNanos = ArrivalHistory.intervalNanos(state, at);
+    long silenceNanos = nowNanos - ArrivalHistory.lastNanos(state, at);
     if (silenceNanos <= intervalNanos) {
       return 0;
     }
     double phi = lossPhi(state, at, silenceNanos, isConnected);
-    double stallNanos = History.stallNanos(state, at);
+    double stallNanos = ArrivalHistory.stallNanos(state, at);
     return stallNanos > 0 ? Math.min(phi, PHI_PER_STALL * silenceNanos / stallNanos) : phi;
   }
 
@@ -242,31 +244,32 @@ public final class PhiModel {
     // The extra nanosecond and the factor keep rounding from ending the silence too early.
     double nanos =
         threshold > 0 ? silenceNanos(state, at, threshold, isConnected) * (1 + 1e-14) + 1 : 0;
-    return History.lastNanos(state, at) + Math.min(SILENCE_NANOS_MAX, (long) nanos);
+    return ArrivalHistory.lastNanos(state, at) + Math.min(SILENCE_NANOS_MAX, (long) nanos);
   }
 
   private static double lossPhi(long[] state, int at, long silenceNanos, boolean isConnected) {
-    double intervals = (double) silenceNanos / History.intervalNanos(state, at);
+    double intervals = (double) silenceNanos / ArrivalHistory.intervalNanos(state, at);
     return phiPerBeat(state, at, isConnected) * Math.min(2 * (intervals - 1), intervals - 0.5);
   }
 
   /** The inverse of {@link #phi}. */
   private static double silenceNanos(long[] state, int at, double phi, boolean isConnected) {
     double beats = phi / phiPerBeat(state, at, isConnected);
-    double lossNanos = Math.max(1 + beats / 2, 0.5 + beats) * History.intervalNanos(state, at);
-    return Math.max(lossNanos, phi / PHI_PER_STALL * History.stallNanos(state, at));
+    double lossNanos =
+        Math.max(1 + beats / 2, 0.5 + beats) * ArrivalHistory.intervalNanos(state, at);
+    return Math.max(lossNanos, phi / PHI_PER_STALL * ArrivalHistory.stallNanos(state, at));
   }
 
   /** Returns what each missing beat adds to phi. The margin is for what so few beats may hide. */
   private static double phiPerBeat(long[] state, int at, boolean isConnected) {
-    double rate = History.lossRate(state, at);
-    long intervalNanos = History.intervalNanos(state, at);
-    boolean isSteady = rate == 0 && History.stallNanos(state, at) == 0;
+    double rate = ArrivalHistory.lossRate(state, at);
+    long intervalNanos = ArrivalHistory.intervalNanos(state, at);
+    boolean isSteady = rate == 0 && ArrivalHistory.stallNanos(state, at) == 0;
     if (isConnected && isSteady && intervalNanos >= CONNECTED_NANOS_MIN) {
       return OUTAGE_PHI / ((double) SilenceLimits.floorNanos(intervalNanos) / intervalNanos - 0.5);
     }
-    int gaps = History.gaps(state, at);
-    int trusted = History.hasFirstGuess(state, at) ? gaps : MEMORY_BEATS;
+    int gaps = ArrivalHistory.gaps(state, at);
+    int trusted = ArrivalHistory.hasFirstGuess(state, at) ? gaps : MEMORY_BEATS;
     double unseen = Math.min(UNSEEN_LOSSES / trusted, firstLossRate(intervalNanos));
     double margin = Math.sqrt(rate / gaps) + unseen;
     return -Math.log10(Math.min(LOSS_RATE_MAX, rate + margin));
@@ -285,34 +288,35 @@ public final class PhiModel {
 
   /** Moves the last arrival later, which shortens the present silence. */
   public static void shift(long[] state, int at, long laterNanos) {
-    History.lastNanos(state, at, History.lastNanos(state, at) + laterNanos);
+    ArrivalHistory.lastNanos(state, at, ArrivalHistory.lastNanos(state, at) + laterNanos);
   }
 
   /** Returns how many beats have been due since the last arrival. */
   public static double beatsMissed(long[] state, int at, long nowNanos) {
-    long silenceNanos = nowNanos - History.lastNanos(state, at);
-    long beats = silenceNanos <= 0 ? 0 : (silenceNanos - 1) / History.intervalNanos(state, at);
+    long silenceNanos = nowNanos - ArrivalHistory.lastNanos(state, at);
+    long beats =
+        silenceNanos <= 0 ? 0 : (silenceNanos - 1) / ArrivalHistory.intervalNanos(state, at);
     return (double) beats;
   }
 
   /** Returns the moving average of the share of beats that were lost, 0 to 1. */
   public static double lossRate(long[] state, int at) {
-    return History.lossRate(state, at);
+    return ArrivalHistory.lossRate(state, at);
   }
 
   /** Returns the arrival time of the last beat. */
   public static long lastArrivalNanos(long[] state, int at) {
-    return History.lastNanos(state, at);
+    return ArrivalHistory.lastNanos(state, at);
   }
 
   /** Returns the current interval. */
   public static long intervalNanos(long[] state, int at) {
-    return History.intervalNanos(state, at);
+    return ArrivalHistory.intervalNanos(state, at);
   }
 
   /** Returns whether an observed interval has replaced the agreed one. */
-  public static boolean isFoundOut(long[] state, int at) {
-    return History.isFoundOut(state, at);
+  public static boolean isIntervalOverridden(long[] state, int at) {
+    return ArrivalHistory.isIntervalOverridden(state, at);
   }
 
   /** Exports the history without its last arrival, in at most {@link #EXPORT_BYTES_MAX} bytes. */
@@ -332,17 +336,18 @@ public final class PhiModel {
     }
     ByteBuffer bytes = ByteBuffer.wrap(exported, 1, EXPORT_BYTES - 1);
     long[] read = {nowNanos, bytes.getLong(), bytes.getLong(), bytes.getLong()};
-    long intervalNanos = History.intervalNanos(read, 0);
+    long intervalNanos = ArrivalHistory.intervalNanos(read, 0);
     if (intervalNanos < INTERVAL_NANOS_MIN
         || intervalNanos > INTERVAL_NANOS_MAX
-        || History.gaps(read, 0) < FIRST_BEATS
-        || History.gaps(read, 0) > MEMORY_BEATS
-        || !(History.stallNanos(read, 0) >= 0 && History.stallNanos(read, 0) < SILENCE_NANOS_MAX)
-        || !(History.lossRate(read, 0) >= 0 && History.lossRate(read, 0) <= 1)) {
+        || ArrivalHistory.gaps(read, 0) < FIRST_BEATS
+        || ArrivalHistory.gaps(read, 0) > MEMORY_BEATS
+        || !(ArrivalHistory.stallNanos(read, 0) >= 0
+            && ArrivalHistory.stallNanos(read, 0) < SILENCE_NANOS_MAX)
+        || !(ArrivalHistory.lossRate(read, 0) >= 0 && ArrivalHistory.lossRate(read, 0) <= 1)) {
       return false;
     }
     IntervalChangeDetector.reset(read, 0);
-    History.unphased(read, 0, true);
+    ArrivalHistory.unphased(read, 0, true);
     System.arraycopy(read, 0, state, at, WORDS);
     return true;
   }

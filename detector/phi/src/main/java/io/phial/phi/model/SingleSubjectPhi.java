@@ -17,7 +17,7 @@ public final class SingleSubjectPhi {
    */
   public SingleSubjectPhi(long intervalNanos, long nowNanos) {
     PhiModel.start(state, 0, intervalNanos, nowNanos);
-    History.dropFirstGuess(state, 0);
+    ArrivalHistory.dropFirstGuess(state, 0);
   }
 
   /**

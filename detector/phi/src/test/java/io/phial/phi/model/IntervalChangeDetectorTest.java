@@ -30,7 +30,7 @@ class IntervalChangeDetectorTest {
   void shouldFindOutAWrongInterval(long millis, int beats, int gaps) {
     sender.beats(gaps, millis * MILLI, beats);
     assertThat(sender.intervalNanos()).isEqualTo(millis * MILLI);
-    assertThat(PhiModel.isFoundOut(sender.state, AT)).isTrue();
+    assertThat(PhiModel.isIntervalOverridden(sender.state, AT)).isTrue();
     assertThat(sender.silenceNanos(8)).isBetween(4 * millis * MILLI, 9 * millis * MILLI);
   }
 
@@ -50,7 +50,7 @@ class IntervalChangeDetectorTest {
       int sent = Sender.sentUntilOneArrives(random, loss);
       sender.beat(sent * SECOND, sent * numbered);
     }
-    assertThat(PhiModel.isFoundOut(sender.state, AT)).isFalse();
+    assertThat(PhiModel.isIntervalOverridden(sender.state, AT)).isFalse();
   }
 
   @ParameterizedTest
@@ -67,7 +67,7 @@ class IntervalChangeDetectorTest {
     sender.beats(4, 200 * MILLI, 1);
     PhiModel.revertInterval(sender.state, AT, SECOND);
     assertThat(sender.intervalNanos()).isEqualTo(SECOND);
-    assertThat(PhiModel.isFoundOut(sender.state, AT)).isFalse();
+    assertThat(PhiModel.isIntervalOverridden(sender.state, AT)).isFalse();
     assertThat(PhiModel.lastArrivalNanos(sender.state, AT)).isEqualTo(sender.now);
   }
 }

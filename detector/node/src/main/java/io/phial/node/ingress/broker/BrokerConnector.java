@@ -7,7 +7,7 @@ import io.phial.Transport;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
-import io.phial.core.shard.BrokerClients;
+import io.phial.core.shard.BrokerMessageHandler;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.IntervalPreferences;
 import io.phial.node.auth.Rights;
@@ -15,11 +15,11 @@ import io.phial.node.config.BrokerSettings;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
 import io.phial.node.config.TopicPattern;
+import io.phial.node.eventloop.DedicatedEventLoop;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.ingress.ClientProfiles;
 import io.phial.node.ingress.IngressCounters;
 import io.phial.node.routing.ReportSink;
-import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.view.SlotOwners;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.ClientTraits;
@@ -55,7 +55,7 @@ public final class BrokerConnector {
   public static final int HOLDER_SLOT = 0;
 
   /** Each tick asks for a confirmation. */
-  static final int TICK_MILLIS = BrokerClients.CONFIRMATION_MILLIS;
+  static final int TICK_MILLIS = BrokerMessageHandler.CONFIRMATION_MILLIS;
 
   private static final Logger LOG = LoggerFactory.getLogger(BrokerConnector.class);
   private static final int ECHO_PONGS_MAX = 12;

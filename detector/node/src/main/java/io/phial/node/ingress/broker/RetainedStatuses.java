@@ -177,7 +177,7 @@ final class RetainedStatuses {
 
   private void readPage(String after, long listed, boolean whole) {
     feed.page(after, PAGE)
-        .otherwise(new StatusFeed.Present(List.of(), false))
+        .otherwise(new StatusFeed.Statuses(List.of(), false))
         .onSuccess(
             page ->
                 loop.runOnContext(v -> onPage(page.statuses(), listed, whole && page.isWhole())));

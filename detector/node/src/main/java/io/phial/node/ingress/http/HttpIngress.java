@@ -16,9 +16,9 @@ import io.phial.node.auth.Rights;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.ClientProfiles;
+import io.phial.node.ingress.HttpProblem;
 import io.phial.node.ingress.IngressCounters;
 import io.phial.node.ingress.Payloads;
-import io.phial.node.ingress.Problem;
 import io.phial.node.routing.ReportSink;
 import io.phial.node.sockets.ConnectionCloser;
 import io.phial.protocol.BeatCodec;
@@ -293,7 +293,7 @@ public final class HttpIngress {
     sink.request(report, sinceNanos)
         .onSuccess(
             reply -> {
-              if (reply == Reply.Status.OUTDATED && report.isKept() && repeatsLeft > 0) {
+              if (reply == Reply.Status.OUTDATED && report.isRetried() && repeatsLeft > 0) {
                 own.runOnContext(unused -> repeat(request, report, repeatsLeft - 1, then));
               } else {
                 own.runOnContext(unused -> then.accept(reply));
@@ -348,7 +348,7 @@ public final class HttpIngress {
               ? refused
               : new Reply.Refused("busy", RETRY_MILLIS);
       int seconds = Math.max(1, (refusal.retryAfterMillis() + 999) / 1000);
-      send(request, 503, Problem.of(503, refusal.reason() + ", try again").encode(), seconds);
+      send(request, 503, HttpProblem.of(503, refusal.reason() + ", try again").encode(), seconds);
     }
   }
 
@@ -430,7 +430,7 @@ public final class HttpIngress {
   }
 
   private void problem(HttpServerRequest request, int status, String detail) {
-    send(request, status, Problem.of(status, detail).encode(), 0);
+    send(request, status, HttpProblem.of(status, detail).encode(), 0);
   }
 
   private void send(HttpServerRequest request, int status, String body, int retryAfterSeconds) {
@@ -440,7 +440,7 @@ public final class HttpIngress {
     send(
         request,
         status,
-        status < 400 ? HttpHeaderValues.APPLICATION_JSON : Problem.CONTENT_TYPE,
+        status < 400 ? HttpHeaderValues.APPLICATION_JSON : HttpProblem.CONTENT_TYPE,
         body);
   }
 

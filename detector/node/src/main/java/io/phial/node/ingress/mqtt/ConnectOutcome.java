@@ -242,7 +242,7 @@ record ConnectOutcome(
     long intervalMillis =
         terms.keepAliveSeconds() == 0
             ? ClientIds.INTERVAL_MILLIS_MAX
-            : terms.patienceSeconds() * 1000L;
+            : terms.timeoutSeconds() * 1000L;
     return new ClientSpec(id, 0, 0, Transport.TCP, 0, false)
         .withProfile(terms.profile(), intervalMillis * 1_000_000L)
         .withZone(zone)

@@ -34,7 +34,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** One MQTT connection. Confined to its event loop. */
-final class MqttConnection extends AnsweringConnection {
+final class MqttConnection extends RequestReplyConnection {
   // How often to check a connection until its CONNECT sets the keep-alive.
   private static final long STRANGER_NANOS = 500_000_000L;
   private static final int CODE_NOT_AUTHORIZED = 0x87;
@@ -191,7 +191,7 @@ final class MqttConnection extends AnsweringConnection {
     clientId = accepted.id();
 
     suit(ingress.sockets(), ingress.profiles().longestIntervalNanos(accepted.spec()));
-    isPunctual = terms.patienceSeconds() == terms.keepAliveSeconds();
+    isPunctual = terms.timeoutSeconds() == terms.keepAliveSeconds();
     dueNanos = heardNanos + terms.limitNanos();
     isAccepted = !isHolding();
     MqttMessage connAck = OutgoingPackets.connAck(outcome.code(), outcome.properties());
@@ -403,7 +403,7 @@ final class MqttConnection extends AnsweringConnection {
       return;
     }
     long agreedNanos = known.limitNanos();
-    long limitNanos = isPunctual ? agreedNanos : known.patienceNanos();
+    long limitNanos = isPunctual ? agreedNanos : known.timeoutNanos();
     long leftNanos = limitNanos - (nowNanos - heardNanos);
     // Check early, because the client may turn out to use the shorter keep-alive.
     dueNanos = nowNanos + Math.min(agreedNanos, leftNanos);

@@ -20,7 +20,7 @@ record SessionParameters(boolean isV5, int keepAliveSeconds, int askedSeconds, S
    * Returns the longest keep-alive that the client may be using. Some libraries ignore the server's
    * value and use the one they requested. If the client requested none, the server's value applies.
    */
-  int patienceSeconds() {
+  int timeoutSeconds() {
     return keepAliveSeconds == 0 ? 0 : Math.max(keepAliveSeconds, askedSeconds);
   }
 
@@ -32,9 +32,9 @@ record SessionParameters(boolean isV5, int keepAliveSeconds, int askedSeconds, S
     return limitNanos(keepAliveSeconds);
   }
 
-  /** Returns the idle timeout for {@link #patienceSeconds}. */
-  long patienceNanos() {
-    return limitNanos(patienceSeconds());
+  /** Returns the idle timeout for {@link #timeoutSeconds}. */
+  long timeoutNanos() {
+    return limitNanos(timeoutSeconds());
   }
 
   private static long limitNanos(int seconds) {

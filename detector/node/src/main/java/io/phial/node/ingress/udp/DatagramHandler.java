@@ -4,10 +4,10 @@ import io.phial.common.Nanos;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
-import io.phial.core.routing.StallWatch;
+import io.phial.core.routing.StallDetector;
 import io.phial.node.datagram.DatagramPort;
+import io.phial.node.eventloop.Loop;
 import io.phial.node.ingress.IngressCounters;
-import io.phial.node.memory.Loop;
 import io.phial.node.routing.ReportSink;
 import io.phial.protocol.BeatCodec;
 import io.phial.protocol.CheckResults;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** Handles the datagrams of one socket. Confined to its event loop, except for {@link #close}. */
 public final class DatagramHandler implements DatagramPort.Receiver {
   /** Limit on the datagrams of one socket that wait for their owner's reply. */
-  static final int STATEMENTS_MAX = 16_384;
+  static final int DURABLE_REPORTS_MAX = 16_384;
 
   /** About what a small datagram takes of a socket's buffer: from 768 to 4,096, by the driver. */
   private static final int SMALL_BUFFER_BYTES = 2_048;
@@ -59,7 +59,7 @@ public final class DatagramHandler implements DatagramPort.Receiver {
   private final @Nullable SessionRateLimit rate;
   private volatile @Nullable DatagramPort port;
   private int beats;
-  private int statements;
+  private int durableReports;
   private long readBytes;
   private long drops;
   private long lookedNanos;
@@ -292,19 +292,19 @@ public final class DatagramHandler implements DatagramPort.Receiver {
             : Arrays.copyOfRange(data, BeatCodec.GOODBYE_BYTES, length));
   }
 
-  private void request(Report statement, Ack ack) {
-    if (statements >= STATEMENTS_MAX) {
+  private void request(Report durableReport, Ack ack) {
+    if (durableReports >= DURABLE_REPORTS_MAX) {
       counters.dropped.increment();
       return;
     }
-    Future<Reply> reply = sink.request(statement);
-    statements++;
+    Future<Reply> reply = sink.request(durableReport);
+    durableReports++;
     reply.onComplete(done -> loop.later(0, () -> onReply(ack, done.result())));
   }
 
   /** Without an acknowledgement, the client repeats its statement. */
   private void onReply(Ack ack, Reply reply) {
-    statements--;
+    durableReports--;
     int flags = ack.flags();
     int intervalMillis = 0;
     if (reply instanceof Reply.Applied applied) {
@@ -337,14 +337,14 @@ public final class DatagramHandler implements DatagramPort.Receiver {
     DatagramPort open = port;
     long nowNanos = loop.nowNanos();
     if (open != null
-        && (readBytes > SMALL_BUFFER_BYTES || nowNanos - lookedNanos > StallWatch.TICK_NANOS)) {
+        && (readBytes > SMALL_BUFFER_BYTES || nowNanos - lookedNanos > StallDetector.TICK_NANOS)) {
       long before = drops;
       drops = open.drops();
       // A few corrupt datagrams, which anybody can send, must not blind the node.
       if (drops != before && open.wasCrowded(readBytes)) {
         // Without a stall, the socket was read a moment ago.
         datagrams.onDropped(
-            Nanos.later(lookedNanos, sink.inputSinceNanos() - StallWatch.STALL_NANOS));
+            Nanos.later(lookedNanos, sink.inputSinceNanos() - StallDetector.STALL_NANOS));
       }
       lookedNanos = nowNanos;
     }

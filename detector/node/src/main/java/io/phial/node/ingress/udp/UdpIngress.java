@@ -6,9 +6,9 @@ import io.phial.core.placement.Slots;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.datagram.DatagramPort;
 import io.phial.node.datagram.PortOptions;
+import io.phial.node.eventloop.Loop;
+import io.phial.node.eventloop.VertxLoop;
 import io.phial.node.ingress.IngressCounters;
-import io.phial.node.memory.ContextLoop;
-import io.phial.node.memory.Loop;
 import io.phial.node.routing.ReportSink;
 import io.phial.protocol.SignedRegistration;
 import io.vertx.core.Context;
@@ -98,7 +98,7 @@ public final class UdpIngress {
   }
 
   private Future<Void> open(Context loop, InetSocketAddress address, boolean shared) {
-    DatagramHandler socket = newHandler(new ContextLoop(loop));
+    DatagramHandler socket = newHandler(new VertxLoop(loop));
     PortOptions wanted =
         new PortOptions(
             address,

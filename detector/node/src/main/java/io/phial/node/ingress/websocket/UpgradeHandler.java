@@ -26,8 +26,8 @@ import io.phial.node.auth.Authenticator;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.ConnectionGuard;
 import io.phial.node.ingress.Denial;
+import io.phial.node.ingress.HttpProblem;
 import io.phial.node.ingress.NettyConnection;
-import io.phial.node.ingress.Problem;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -235,9 +235,9 @@ final class UpgradeHandler extends NettyConnection {
   }
 
   private void refuse(HttpResponseStatus status, String why) {
-    String text = Problem.of(status.code(), why).encode();
+    String text = HttpProblem.of(status.code(), why).encode();
     ByteBuf body = Unpooled.copiedBuffer(text, StandardCharsets.UTF_8);
-    respond(status, Problem.CONTENT_TYPE, body);
+    respond(status, HttpProblem.CONTENT_TYPE, body);
   }
 
   private void respond(HttpResponseStatus status, String type, ByteBuf content) {

@@ -153,7 +153,7 @@ class HttpIngressTest {
   }
 
   @Test
-  void shouldRepeatAnOutdatedStatementOnlyWhileItsClientWaits() throws Exception {
+  void shouldRepeatAnOutdatedDurableReportOnlyWhileItsClientWaits() throws Exception {
     sink.withholding = true;
     var waiting = start("DELETE", "/v1/clients/a/beat", "");
     sink.awaitWithheld(1);

@@ -21,6 +21,6 @@ class SessionParametersTest {
   void shouldTellByAPingWhichKeepAliveAClientKeeps(int asked, int told, int idle, boolean isTold) {
     SessionParameters terms = new SessionParameters(true, told, asked, "");
     assertThat(terms.isTold(idle * 1_000_000_000L)).isEqualTo(isTold);
-    assertThat(terms.patienceSeconds()).isEqualTo(asked);
+    assertThat(terms.timeoutSeconds()).isEqualTo(asked);
   }
 }

@@ -442,14 +442,14 @@ class TcpIngressTest {
   @ParameterizedTest
   @CsvSource({"a, HEARTBEAT quiet=1m, ACK", "a, BYE, OK", "a, GONE oom, OK"})
   void shouldAcknowledgeAStatementOnlyOnceItIsConfirmed(
-      String declared, String statement, String ack) throws Exception {
+      String declared, String durableReport, String ack) throws Exception {
     for (Reply reply : List.of(Reply.APPLIED, RecordingSink.NO_ROOM)) {
       sink.withholding = false;
       Client client = client();
       client.send("HEARTBEAT " + declared + "\n");
       assertThat(client.line()).isEqualTo("ACK");
       sink.withholding = true;
-      client.send("PING\n" + statement + "\n");
+      client.send("PING\n" + durableReport + "\n");
       assertThat(client.line()).isEqualTo("PONG");
       sink.reply(reply);
       if (reply instanceof Reply.Applied) {
@@ -462,7 +462,7 @@ class TcpIngressTest {
   }
 
   @Test
-  void shouldKeepRepliesInOrderBehindStatements() throws Exception {
+  void shouldKeepRepliesInOrderBehindDurableReports() throws Exception {
     sink.withholding = true;
     Client client = client();
     client.send("HEARTBEAT a quiet=1m\nPING\nHEARTBEAT quiet=2m\nPING\n");

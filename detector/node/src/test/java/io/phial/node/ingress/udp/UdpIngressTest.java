@@ -421,9 +421,9 @@ class UdpIngressTest {
   }
 
   @Test
-  void shouldBoundTheStatementsThatWait() throws Exception {
+  void shouldBoundTheDurableReportsThatWait() throws Exception {
     sink.withholding = true;
-    for (int i = 0; i <= DatagramHandler.STATEMENTS_MAX; i++) {
+    for (int i = 0; i <= DatagramHandler.DURABLE_REPORTS_MAX; i++) {
       send(BeatCodec.goodbye(KEY, SESSION, 1));
       // The round trip keeps the kernel's buffer from overflowing.
       if (i % 64 == 0) {

@@ -1,0 +1,111 @@
+package io.phial.chaos.benchmark.qos;
+
+import static io.phial.chaos.benchmark.qos.QosReport.format;
+import static io.phial.phi.model.SilenceLimits.CEILING_INTERVALS;
+import static org.junit.jupiter.api.Assumptions.abort;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.phial.chaos.claims.runner.ClaimSuite;
+import io.phial.chaos.claims.runner.Claims;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Replays five recordings of real networks. They are not part of the project, so these claims are
+ * measured only if {@code PHIAL_RECORDINGS} names their directory. See docs/qos.md.
+ */
+@ClaimSuite
+@Tag("phi")
+class RecordingClaims {
+  private static final double IOT_CEILING_INTERVALS = 100;
+  private static final int OLD_SUSPICIONS = 83;
+  private static final int OLD_DEATHS = 16;
+
+  /**
+   * A recording, with the mean silence in seconds that version 0.1.0 allowed on it.
+   *
+   * @param oldDeadSeconds with the floor and that version's ceiling
+   */
+  private record Recording(
+      String name, boolean isIot, double oldSuspectSeconds, double oldDeadSeconds) {
+    Trace open() {
+      String directory = System.getenv("PHIAL_RECORDINGS");
+      assumeTrue(directory != null, "PHIAL_RECORDINGS does not name a directory of recordings");
+      Path file =
+          Stream.of(".csv", ".csv.gz", ".csv.xz")
+              .map(ending -> Path.of(directory, name + ending))
+              .filter(Files::exists)
+              .findFirst()
+              .orElseGet(() -> abort("PHIAL_RECORDINGS has no " + name + ".csv"));
+      return new RecordedTrace(file, TimeUnit.MILLISECONDS, 0);
+    }
+  }
+
+  private static final List<Recording> RECORDINGS =
+      List.of(
+          new Recording("4g-phone", false, 1.908, 4.412),
+          new Recording("5g-car-n8", false, 0.362, 2.020),
+          new Recording("lorawan", true, 13_354, 26_935),
+          new Recording("starlink-lagos", false, 0.532, 2.000),
+          new Recording("wifi-audio", false, 1.097, 2.963));
+
+  @Test
+  void verdictsOnFiveRecordings(Claims claims) {
+    long suspicions = 0;
+    long deaths = 0;
+    double suspectTimes = 1;
+    double deadTimes = 1;
+    for (Recording recording : RECORDINGS) {
+      Trace trace = recording.open();
+      double ceiling = recording.isIot() ? IOT_CEILING_INTERVALS : CEILING_INTERVALS;
+      Replay suspect = Replay.suspect(trace, ceiling);
+      Replay dead = Replay.dead(trace, ceiling);
+      claims.note(recording.name() + ": SUSPECT " + text(suspect) + "; DEAD " + text(dead));
+      suspicions += suspect.mistakes();
+      deaths += dead.mistakes();
+      suspectTimes *= suspect.silenceSeconds() / recording.oldSuspectSeconds();
+      deadTimes *= dead.silenceSeconds() / recording.oldDeadSeconds();
+    }
+    String where = " on five real recordings";
+    String time = ", against 0.1.0 (geometric mean)";
+    double root = 1.0 / RECORDINGS.size();
+    claims.atMost("false SUSPECTs" + where, OLD_SUSPICIONS * 1.5, "verdicts", suspicions);
+    claims.atMost("false DEADs" + where, OLD_DEATHS, "verdicts", deaths);
+    claims.atMost("time to SUSPECT" + where + time, 1.2, "times", Math.pow(suspectTimes, root));
+    claims.atMost("time to DEAD" + where + time, 1.2, "times", Math.pow(deadTimes, root));
+  }
+
+  @Test
+  void libraryAgainstPekkoOnFourRecordings(Claims claims) {
+    long moreMistakes = 0;
+    double ownSeconds = 0;
+    double pekkoSeconds = 0;
+    for (Recording recording : RECORDINGS) {
+      if (!recording.isIot()) {
+        Trace trace = recording.open();
+        Replay own = Replay.library(trace);
+        Replay pekko = Replay.pekko(trace);
+        claims.note(recording.name() + ": Phial " + text(own) + "; Pekko " + text(pekko));
+        moreMistakes += own.mistakes() - pekko.mistakes();
+        ownSeconds += own.silenceSeconds();
+        pekkoSeconds += pekko.silenceSeconds();
+      }
+    }
+    String where = " Pekko's on four recordings, both at defaults";
+    claims.atMost("PhiAccrualDetector's mistakes beyond" + where, 0, "mistakes", moreMistakes);
+    claims.atMost(
+        "PhiAccrualDetector's detection time against" + where,
+        1,
+        "times",
+        ownSeconds / pekkoSeconds);
+  }
+
+  private static String text(Replay replay) {
+    return format("%d wrong, after %.2f s", replay.mistakes(), replay.silenceSeconds());
+  }
+}

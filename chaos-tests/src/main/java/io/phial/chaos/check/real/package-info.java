@@ -1,3 +1,0 @@
-/** Runs the checker against node processes, with clients on real sockets. */
-@org.jspecify.annotations.NullMarked
-package io.phial.chaos.check.real;

@@ -1,0 +1,230 @@
+package io.phial.chaos.checker.real;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.phial.chaos.checker.BrokerFault;
+import io.phial.chaos.checker.Checker;
+import io.phial.chaos.checker.History;
+import io.phial.chaos.checker.NodeFault.Kind;
+import io.phial.chaos.checker.Notification;
+import io.phial.chaos.checker.Plan;
+import io.phial.chaos.checker.Result;
+import io.phial.chaos.checker.Script;
+import io.phial.harness.Cluster;
+import io.phial.harness.Member;
+import io.phial.harness.Poll;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Plays rounds of the checker on the same nodes. After each, an operator forgets all that it has
+ * left, so the nodes must be back where they were. All methods block.
+ */
+final class Soak implements AutoCloseable {
+  static final int NODES = 3;
+
+  private static final long STORIES_MILLIS = 120_000;
+  private static final long GAP_MILLIS = 500;
+
+  private static final Duration CALM_LIMIT = Duration.ofMinutes(5);
+
+  /** A chat's messages are 30 s apart, and none may reach the next round. */
+  private static final long LAST_MESSAGE_MILLIS = 35_000;
+
+  private static final int CALLS_AT_ONCE = 16;
+
+  /** The retentions are just long enough for the checker to see a whole round. */
+  private static final List<String> SETTINGS =
+      List.of("clients.dead-retention=6m", "history.retention=10m", "events.capacity=8192");
+
+  final List<String> findings = new CopyOnWriteArrayList<>();
+  final List<String> gaps = new CopyOnWriteArrayList<>();
+
+  private final Path directory;
+  private final PrintWriter out;
+  private final ReceiverServer receivers;
+  private final @Nullable Mosquitto broker;
+  private final NodeProcesses nodes;
+  private final ProbedServer probed;
+  private final ResourceCurves curves = new ResourceCurves();
+  private volatile Consumer<String> output = line -> {};
+
+  Soak(Cluster cluster, Path directory, PrintWriter out) throws IOException {
+    this.directory = directory;
+    this.out = out;
+    String host = CheckCommand.ownAddress(cluster);
+    receivers = new ReceiverServer(host, new History(false));
+    List<String> settings = new ArrayList<>(SETTINGS);
+    settings.addAll(receivers.nodeSettings(directory));
+    if (Files.isExecutable(Mosquitto.PROGRAM)) {
+      broker = new Mosquitto(cluster, host, directory, gaps::add);
+      settings.addAll(broker.nodeSettings());
+    } else {
+      broker = null;
+      out.println(
+          "Leaving out the broker and its devices, because there is no " + Mosquitto.PROGRAM);
+    }
+    nodes = new NodeProcesses(cluster, directory, null, settings);
+    probed = new ProbedServer(host, nodes);
+  }
+
+  /** Plays until the time is up or the cluster has failed, and at least one round. */
+  void play(long seed, Duration duration, Set<Kind> kinds)
+      throws IOException, InterruptedException {
+    nodes.protect();
+    if (broker != null) {
+      broker.start();
+    }
+    if (!nodes.start(line -> output.accept(line))) {
+      throw new IOException("the nodes did not form a cluster");
+    }
+    List<Kind> faults = new ArrayList<>(new TreeSet<>(kinds));
+    Collections.shuffle(faults, new Random(seed));
+    long startNanos = System.nanoTime();
+    try (DashboardReader reader =
+        new DashboardReader(nodes.all().get(0), nodes.token("reader"), findings::add)) {
+      int round = 0;
+      do {
+        // After each of the nodes' faults has had its turn, the broker has one.
+        int turn = round++ % (faults.size() + 1);
+        boolean isOfBroker = turn == faults.size();
+        var mix =
+            isOfBroker
+                ? new Plan.Faults(Set.of(), Set.of(BrokerFault.values()), 1)
+                : new Plan.Faults(Set.of(faults.get(turn)), Set.of(), 1);
+        playRound(
+            round,
+            new Plan(
+                seed * 1_000 + round, STORIES_MILLIS, NODES, mix, Plan.Clients.all(GAP_MILLIS)));
+        if (reader.takeAnswers() == 0) {
+          findings.add("round " + round + ": the page's reader got no answer");
+        }
+        cleanUp();
+        out.println(curves.measure((System.nanoTime() - startNanos) / 60e9, nodes));
+        Files.writeString(directory.resolve("soak.svg"), curves.svg());
+      } while (System.nanoTime() - startNanos < duration.toNanos());
+    } catch (IOException e) {
+      findings.add("the soak could not go on: " + e.getMessage());
+    }
+    curves.judge(findings::add, gaps::add);
+  }
+
+  private void playRound(int round, Plan plan) throws IOException, InterruptedException {
+    String name = "round " + round;
+    out.println("\n" + name);
+    History history = new History(false);
+    if (round > 1) {
+      history.followFaults();
+    }
+    String suffix = "r" + round;
+    probed.begin(suffix, STORIES_MILLIS / 2);
+    try (ProcessBackend backend = new ProcessBackend(nodes, broker, history, out)) {
+      output =
+          line -> {
+            backend.onOutput(line);
+            probed.onOutput(line);
+          };
+      receivers.time(backend::nowMillis);
+      receivers.use(history);
+      backend.playOnRunningNodes(Script.of(plan).asRound(suffix), 0);
+      Result result = Checker.check(history);
+      probed.check().forEach(wrong -> findings.add(name + ": " + wrong));
+      result.findings().forEach(finding -> findings.add(name + ": " + finding));
+      result.gaps().forEach(why -> gaps.add(name + ": " + why));
+      out.println(result.details() + result.findings().size() + " findings");
+      Files.writeString(
+          directory.resolve("round-" + round + ".txt"),
+          String.join(
+              "\n", result.details(), result.summary(), result.messages(), result.traces()));
+      receivers.use(new History(false));
+      // The clients stop next, which is no news.
+      call("PUT", "/v1/mutes/ID?for=1h", List.of("*"));
+    }
+  }
+
+  private void cleanUp() throws IOException, InterruptedException {
+    Member node = nodes.all().get(0);
+    if (!Poll.until(CALM_LIMIT, this::forgetAll)) {
+      throw new IOException(
+          "clients or alerts stay after all was forgotten: " + nodes.get(node, "/v1/alerts"));
+    }
+    Thread.sleep(LAST_MESSAGE_MILLIS);
+    call("DELETE", "/v1/mutes/ID", ids(nodes.ask(node, "/v1/mutes").path("mutes")));
+  }
+
+  /** Returns whether nothing was left. */
+  private boolean forgetAll() throws InterruptedException {
+    Member node = nodes.all().get(0);
+    try {
+      List<String> ids = ids(nodes.ask(node, "/v1/expectations").path("expectations"));
+      for (JsonNode client : nodes.ask(node, "/v1/clients?limit=10000").path("clients")) {
+        if (!client.path("verdict").asText().equals("LEFT")) {
+          ids.add(client.path("id").asText());
+        }
+      }
+      // A node may have lost the client of an alert.
+      JsonNode answer = nodes.ask(node, "/v1/alerts");
+      for (JsonNode alert : answer.path("alerts")) {
+        if (alert.path("kind").asText().matches("CLIENT|MANY")) {
+          String subject = alert.path("subject").asText();
+          ids.add(subject.isEmpty() ? "*" : subject);
+        }
+      }
+      call("DELETE", "/v1/expectations/ID", ids);
+      // A service that has announced a long silence is ALIVE, so only a goodbye ends it.
+      call("DELETE", "/v1/clients/ID/beat", ids);
+      Thread.sleep(1_000);
+      // The next round does not wait ten minutes for such a problem to end.
+      return ids.isEmpty()
+          && ReceiverServer.listed(answer, 0).stream().allMatch(Notification::isAboutThePast);
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private static List<String> ids(JsonNode rows) {
+    List<String> ids = new ArrayList<>();
+    rows.forEach(row -> ids.add(row.path("id").asText()));
+    return ids;
+  }
+
+  /** Ignores the answers. A change that has failed shows in the next list, or in the next round. */
+  private void call(String method, String path, List<String> ids) {
+    for (int first = 0; first < ids.size(); first += CALLS_AT_ONCE) {
+      ids.subList(first, Math.min(ids.size(), first + CALLS_AT_ONCE)).stream()
+          .map(
+              id ->
+                  nodes.send(
+                      nodes.all().get(0),
+                      method,
+                      path.replace("ID", URLEncoder.encode(id, StandardCharsets.UTF_8))))
+          .map(answer -> answer.orTimeout(15, TimeUnit.SECONDS).exceptionally(failure -> null))
+          .toList()
+          .forEach(CompletableFuture::join);
+    }
+  }
+
+  @Override
+  public void close() {
+    probed.close();
+    receivers.close();
+    if (broker != null) {
+      broker.close();
+    }
+  }
+}

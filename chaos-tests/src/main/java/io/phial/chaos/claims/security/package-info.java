@@ -1,0 +1,3 @@
+/** Attacks on protected nodes, and the rotation of their keys. */
+@org.jspecify.annotations.NullMarked
+package io.phial.chaos.claims.security;

@@ -1,0 +1,523 @@
+package io.phial.chaos.checker;
+
+import static io.phial.chaos.checker.ClientLink.Outcome.ACKNOWLEDGED;
+import static io.phial.chaos.checker.ClientLink.Outcome.SENT;
+import static io.phial.chaos.checker.ClientLink.Outcome.UNANSWERED;
+import static io.phial.chaos.checker.NodeFault.Kind.CUT;
+import static io.phial.chaos.checker.NodeFault.Kind.FREEZE;
+import static io.phial.chaos.checker.NodeFault.Kind.PAUSES;
+import static io.phial.chaos.checker.Result.Rule.ACCURACY;
+import static io.phial.chaos.checker.Result.Rule.AGREEMENT;
+import static io.phial.chaos.checker.Result.Rule.COMPLETENESS;
+import static io.phial.chaos.checker.Result.Rule.DETECTION_TIME;
+import static io.phial.chaos.checker.Result.Rule.GROUPS;
+import static io.phial.chaos.checker.Result.Rule.RECOVERY;
+import static io.phial.chaos.checker.Result.Rule.STATEMENTS;
+import static io.phial.chaos.checker.Story.Action.CRASH;
+import static io.phial.chaos.checker.Story.Action.EXPECT;
+import static io.phial.chaos.checker.Story.Action.FAILURE;
+import static io.phial.chaos.checker.Story.Action.FORGET;
+import static io.phial.chaos.checker.Story.Action.GOODBYE;
+import static io.phial.chaos.checker.Story.Action.GROUP;
+import static io.phial.chaos.checker.Story.Action.HANG;
+import static io.phial.chaos.checker.Story.Action.JOB;
+import static io.phial.chaos.checker.Story.Action.QUIET;
+import static io.phial.chaos.checker.Story.Action.START;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.chaos.checker.ClientLink.Outcome;
+import io.phial.chaos.checker.History.Count;
+import io.phial.chaos.checker.History.Event;
+import io.phial.chaos.checker.Result.Finding;
+import io.phial.chaos.checker.Result.Rule;
+import io.phial.chaos.checker.Story.Action;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Hand-made histories of one client, in seconds. Each run ends at 100 s. */
+class CheckerTest {
+  private static final String ID = "c1";
+
+  @Test
+  void shouldPassACrashThatIsReportedOnceAndInTime() {
+    Result result = running().does(10, CRASH).event(16, "DEAD").check("DEAD");
+    assertThat(result.hasPassed()).isTrue();
+    assertThat(result.summary()).contains("without a fault: 1 reported, median 6.00 s");
+  }
+
+  @Test
+  void shouldFindAFalseVerdictEvenIfItIsTakenBack() {
+    running().event(10, "DEAD").event(11, "ALIVE").breaks(ACCURACY);
+    running().event(10, "LEFT").event(11, "ALIVE").breaks(ACCURACY);
+  }
+
+  @Test
+  void shouldFindAPartialDeathOfAClientThatNoPartitionCutOff() {
+    running().fault(CUT, 5, 30).partial(10, "DEAD").event(35, "ALIVE").breaks(ACCURACY);
+  }
+
+  @Test
+  void shouldAllowAVerdictToCrossARestartButNotToOutlastIt() {
+    running().does(10, CRASH).starts(14).event(15, "DEAD").event(16, "ALIVE").breaks();
+    running().does(10, HANG).starts(14).event(25, "DEAD").event(26, "ALIVE").breaks(ACCURACY);
+    running().does(10, CRASH).event(15, "DEAD").starts(20).event(50, "ALIVE").breaks(ACCURACY);
+    running().does(10, CRASH).starts(14).event(15, "DEAD").event(50, "ALIVE").breaks(ACCURACY);
+  }
+
+  @Test
+  void shouldAllowTheReportOfACrashToCrossARunThatFailsAtOnce() {
+    failingAtOnce().event(15, "DEAD").event(16, "ALIVE").failed(17).breaks();
+    failingAtOnce()
+        .event(14, "ALIVE")
+        .event(15, "DEAD")
+        .event(16, "ALIVE")
+        .failed(17)
+        .breaks(STATEMENTS);
+  }
+
+  private static Client failingAtOnce() {
+    return running()
+        .fault(FREEZE, 9, 20)
+        .does(10, CRASH)
+        .starts(14)
+        .says(15, FAILURE, 0, ACKNOWLEDGED);
+  }
+
+  @Test
+  void shouldFindAnUnreportedDeathUnlessItWasShort() {
+    running().does(10, CRASH).breaks(COMPLETENESS);
+    running().does(10, CRASH).starts(21).breaks(COMPLETENESS);
+    running().does(10, CRASH).event(10, "SUSPECT").starts(19).event(19, "ALIVE").breaks();
+  }
+
+  @Test
+  void shouldWantASteadyClientDeadWithinNineSecondsOnACalmCluster() {
+    running().does(10, HANG).event(20, "DEAD").breaks();
+    running().does(10, HANG).event(21, "DEAD").breaks(DETECTION_TIME);
+  }
+
+  @Test
+  void shouldWantAClientDeadSoonerOnceItHasBeatenForFiveMinutes() {
+    running().beats(-300, 10).does(10, HANG).event(17, "DEAD").breaks();
+    running().beats(-300, 10).does(10, HANG).event(18, "DEAD").breaks(DETECTION_TIME);
+  }
+
+  @Test
+  void shouldFindADeathBeforeTheFloor() {
+    running().beats(0, 10).does(10, HANG).event(13, "DEAD").breaks(ACCURACY);
+    running().beats(0, 10).does(10, CRASH).event(13, "DEAD").breaks();
+  }
+
+  @Test
+  void shouldWaitUpToTheCeilingForAClientThatHasPaused() {
+    paused().event(51, "DEAD").breaks();
+    paused().event(52, "DEAD").breaks(DETECTION_TIME);
+  }
+
+  private static Client paused() {
+    return running()
+        .beats(0, 5)
+        .does(5, HANG)
+        .says(9, Action.RESUME, 0, ACKNOWLEDGED)
+        .beats(9, 20)
+        .does(20, HANG);
+  }
+
+  @Test
+  void shouldHoldAFixedTimeoutFromBothSides() {
+    withTimeout().event(22, "DEAD").breaks();
+    withTimeout().event(21, "DEAD").breaks(ACCURACY);
+    withTimeout().event(24, "DEAD").breaks(DETECTION_TIME);
+  }
+
+  private static Client withTimeout() {
+    return new Client()
+        .declares(DeclaredTiming.service(2_000, 10_000))
+        .starts(0)
+        .beats(10, 10)
+        .does(10, CRASH);
+  }
+
+  @Test
+  void shouldAddOnlyTheTimeThatAFaultExplains() {
+    running().fault(FREEZE, 9, 20).does(10, CRASH).event(39, "DEAD").breaks();
+    running().fault(FREEZE, 9, 20).does(10, CRASH).event(40, "DEAD").breaks(DETECTION_TIME);
+    running().fault(FREEZE, 9, 80).does(10, CRASH).event(41, "DEAD").breaks(DETECTION_TIME);
+    running().fault(FREEZE, 25, 40).does(10, CRASH).event(26, "DEAD").breaks(DETECTION_TIME);
+  }
+
+  @Test
+  void shouldWaitLongerOnlyForACrowdOfMostServices() {
+    assertThat(crowd(50, 20)).isEmpty();
+    assertThat(crowd(50, 21)).containsOnly(DETECTION_TIME);
+    assertThat(crowd(145, 35)).isEmpty();
+    assertThat(crowd(145, 36)).containsOnly(DETECTION_TIME);
+  }
+
+  /** Checks 150 clients, some of which hang at 10 s. */
+  private static List<Rule> crowd(int dying, int deadAt) {
+    History history = new History(false);
+    for (int i = 0; i < 150; i++) {
+      Client client = new Client(history, "c" + i).starts(0).event(0, "ALIVE");
+      if (i < dying) {
+        client.does(10, HANG).event(deadAt, "DEAD");
+      }
+    }
+    history.over(100_000);
+    return Checker.check(history).findings().stream().map(Finding::rule).toList();
+  }
+
+  @Test
+  void shouldExcuseAPartialDeathOnlyAcrossAPartition() {
+    cutOff(1).partial(20, "DEAD").event(35, "ALIVE").breaks();
+    cutOff(1).event(20, "DEAD").event(35, "ALIVE").breaks(ACCURACY);
+    cutOff(1).partial(20, "DEAD").event(70, "ALIVE").breaks(ACCURACY);
+    cutOff(1).partial(40, "DEAD").event(41, "ALIVE").breaks(ACCURACY);
+    cutOff(0).partial(20, "DEAD").event(35, "ALIVE").breaks(ACCURACY);
+    running().partition(0).partial(20, "DEAD").event(35, "ALIVE").breaks(ACCURACY);
+    running().partition(1).partial(20, "DEAD").event(35, "ALIVE").breaks(ACCURACY);
+  }
+
+  /** A client that is cut off together with this node. Node 0 judges it. */
+  private static Client cutOff(int withNode) {
+    assertThat(Story.isWithMinority("c7")).isTrue();
+    return new Client(new History(false), "c7").starts(0).event(0, "ALIVE").partition(withNode);
+  }
+
+  @Test
+  void shouldLetACrashLoseOnlyAServiceOfTheLastTwoSeconds() {
+    assertThat(forgotten(39, CRASH).check("not listed").findings()).isEmpty();
+    Client beating =
+        new Client().starts(39).beats(39, 55).does(55, CRASH).fault(NodeFault.Kind.KILL, 41, 60);
+    beating.history.crashed(0, 41_000);
+    assertThat(beating.check("not listed").findings()).isNotEmpty();
+    assertThat(forgotten(38, CRASH).check("not listed").findings())
+        .extracting(Finding::rule)
+        .containsExactly(COMPLETENESS);
+    assertThat(forgotten(39, GOODBYE).check("not listed").findings())
+        .extracting(Finding::rule)
+        .containsExactly(STATEMENTS);
+  }
+
+  @Test
+  void shouldWantAServiceListedIfTheHistoryHasKeptItsStart() {
+    assertThat(forgotten(39, CRASH).event(39, "ALIVE").check("not listed").findings())
+        .extracting(Finding::rule)
+        .containsExactly(COMPLETENESS, AGREEMENT);
+  }
+
+  /** A service that ends at 40 s, a second before its owner crashes. */
+  private static Client forgotten(int startsAt, Action ending) {
+    Client client =
+        new Client()
+            .starts(startsAt)
+            .says(40, ending, 0, ending == CRASH ? UNANSWERED : ACKNOWLEDGED);
+    client.history.crashed(0, 41_000);
+    return client.fault(NodeFault.Kind.KILL, 41, 50);
+  }
+
+  @Test
+  void shouldFindAPartialVerdictThatNoFaultExplains() {
+    running().does(10, CRASH).partial(16, "DEAD").breaks(Rule.CANNOT_TELL);
+    running().fault(FREEZE, 9, 12).does(10, CRASH).partial(16, "DEAD").breaks();
+    running()
+        .fault(FREEZE, 9, 12)
+        .beats(0, 60)
+        .does(60, CRASH)
+        .partial(66, "DEAD")
+        .breaks(Rule.CANNOT_TELL);
+  }
+
+  @Test
+  void shouldFindPartialAnswersThatLastWithoutAFault() {
+    assertThat(group(count(40, true, true), count(44, true, true)))
+        .containsExactly(Rule.CANNOT_TELL);
+    assertThat(group(count(40, true, true), count(42, false, true), count(44, true, true)))
+        .isEmpty();
+  }
+
+  @Test
+  void shouldWantARunThatHangsOrFailsDead() {
+    started().event(14, "DEAD").breaks();
+    started().event(13, "DEAD").breaks(STATEMENTS);
+    started().event(16, "DEAD").breaks(DETECTION_TIME);
+    started().says(11, FAILURE, 0, ACKNOWLEDGED).failed(11).breaks();
+    started().says(11, FAILURE, 0, ACKNOWLEDGED).event(12, "DEAD").breaks(STATEMENTS);
+    started().event(14, "DEAD").says(20, JOB, 12, ACKNOWLEDGED).breaks(STATEMENTS);
+  }
+
+  private static Client started() {
+    return new Client()
+        .declares(DeclaredTiming.job(8_000))
+        .says(10, Action.RUN, 4, ACKNOWLEDGED)
+        .event(10, "ALIVE");
+  }
+
+  @Test
+  void shouldAllowASecondReportOnlyAroundAFault() {
+    running().fault(FREEZE, 9, 30).does(10, CRASH).event(16, "DEAD").event(25, "DEAD").breaks();
+    running().does(10, CRASH).event(16, "DEAD").event(25, "DEAD").breaks(COMPLETENESS);
+  }
+
+  @Test
+  void shouldHoldAnAcknowledgedGoodbye() {
+    nearFault(GOODBYE, 0, ACKNOWLEDGED).event(10, "LEFT").breaks();
+    nearFault(GOODBYE, 0, ACKNOWLEDGED).breaks(STATEMENTS);
+    nearFault(GOODBYE, 0, ACKNOWLEDGED).event(16, "DEAD").breaks(STATEMENTS);
+    nearFault(GOODBYE, 0, ACKNOWLEDGED)
+        .event(10, "LEFT")
+        .event(20, "ALIVE")
+        .event(21, "LEFT")
+        .breaks(STATEMENTS);
+  }
+
+  @Test
+  void shouldAllowBothOutcomesOfAnUnacknowledgedGoodbyeNearAFault() {
+    for (Outcome outcome : List.of(SENT, UNANSWERED)) {
+      nearFault(GOODBYE, 0, outcome).event(10, "LEFT").breaks();
+      nearFault(GOODBYE, 0, outcome).event(16, "DEAD").breaks();
+      nearFault(GOODBYE, 0, outcome).breaks(COMPLETENESS);
+    }
+  }
+
+  @Test
+  void shouldHoldEveryDurableReportWithoutAFault() {
+    running().says(10, GOODBYE, 0, SENT).event(16, "DEAD").breaks(STATEMENTS);
+    running().says(10, GOODBYE, 0, UNANSWERED).event(16, "DEAD").breaks(STATEMENTS);
+    running().says(10, FAILURE, 0, SENT).event(13, "DEAD").breaks(STATEMENTS);
+    running()
+        .says(10, FAILURE, 0, SENT)
+        .event(10, "DEAD", false, ClientLink.FAILURE_REASON)
+        .breaks();
+  }
+
+  @Test
+  void shouldHoldAnAcknowledgedSilenceUntilItEnds() {
+    nearFault(QUIET, 1_000, ACKNOWLEDGED).breaks();
+    nearFault(QUIET, 1_000, ACKNOWLEDGED).event(16, "DEAD").breaks(STATEMENTS);
+    assertThat(nearFault(QUIET, 1_000, ACKNOWLEDGED).check("UNKNOWN").findings()).isEmpty();
+    nearFault(QUIET, 1_000, UNANSWERED).event(16, "DEAD").breaks();
+    nearFault(QUIET, 30, ACKNOWLEDGED).event(46, "DEAD").breaks();
+    nearFault(QUIET, 30, ACKNOWLEDGED).breaks(COMPLETENESS);
+  }
+
+  @Test
+  void shouldMoveAJobsDeadlineOnlyForAnAcknowledgedBeat() {
+    job(ACKNOWLEDGED).event(20, "DEAD").breaks();
+    job(ACKNOWLEDGED).event(12, "DEAD").breaks(STATEMENTS);
+    job(UNANSWERED).event(12, "DEAD").breaks();
+    job(UNANSWERED).event(10, "DEAD").breaks(ACCURACY);
+  }
+
+  @Test
+  void shouldFindALastEventThatDisagreesWithTheList() {
+    Client client = running().does(10, CRASH).event(16, "DEAD");
+    client.log.remove(1);
+    assertThat(client.check("DEAD").findings()).extracting(Finding::rule).containsOnly(AGREEMENT);
+  }
+
+  @Test
+  void shouldFindAClusterThatDoesNotRecover() {
+    Client client = running();
+    client.history.clusterFailed("not whole again");
+    client.breaks(RECOVERY);
+    new Client().says(0, START, 0, UNANSWERED).event(0, "ALIVE").breaks(RECOVERY);
+  }
+
+  @Test
+  void shouldNotPassWhatWasNotChecked() {
+    assertThat(Checker.check(running().history).hasPassed()).as("no snapshot").isFalse();
+    assertThat(new Client().check("ALIVE").hasPassed()).as("no client").isFalse();
+    Client client = running().does(10, CRASH).event(16, "DEAD");
+    client.history.couldNotCheck("the clients stood still");
+    assertThat(client.check("DEAD").summary()).endsWith("the clients stood still\nINCOMPLETE");
+  }
+
+  @Test
+  void shouldPrintStoryFaultsAndEventsWithAFinding() {
+    Result result = nearFault(GOODBYE, 0, ACKNOWLEDGED).event(16, "DEAD").check("DEAD");
+    assertThat(result.details())
+        .containsSubsequence(
+            "c1, statements: DEAD at 16.00 s",
+            "0.00 s  client  start over tcp at n1",
+            "9.00 s  fault   freeze n1",
+            "10.00 s  client  goodbye over tcp at n1, acknowledged",
+            "16.00 s  event   DEAD");
+  }
+
+  @Test
+  void shouldWantAnExpectedClientDeadOnceAndRetired() {
+    expected().event(14, "DEAD").breaks();
+    expected().event(11, "DEAD").breaks(STATEMENTS);
+    expected().event(40, "DEAD").breaks(DETECTION_TIME);
+    expected().event(14, "DEAD").event(50, "DEAD").breaks(COMPLETENESS);
+    assertThat(expected().event(14, "DEAD").check("not listed").findings()).isNotEmpty();
+    expected().event(14, "DEAD").says(50, FORGET, 0, ACKNOWLEDGED).event(50, "LEFT").breaks();
+    expected().event(14, "DEAD").says(50, FORGET, 0, ACKNOWLEDGED).breaks(STATEMENTS);
+    expected().event(14, "DEAD").says(50, FORGET, 0, UNANSWERED).event(50, "LEFT").breaks();
+    expected().event(14, "DEAD").says(50, FORGET, 0, UNANSWERED).breaks(STATEMENTS);
+  }
+
+  @Test
+  void shouldWantEachRunOfACrashLoopToShow() {
+    running().does(10, CRASH).event(10, "SUSPECT").starts(12).event(12, "ALIVE").breaks();
+    running().does(10, CRASH).starts(12).breaks(COMPLETENESS);
+    running().says(10, FAILURE, 0, ACKNOWLEDGED).starts(11).breaks(STATEMENTS);
+  }
+
+  @Test
+  void shouldAllowTwoReportsForTwoRunsThatFailedDuringOneFault() {
+    nearFault(FAILURE, 0, UNANSWERED)
+        .starts(12)
+        .does(13, CRASH)
+        .event(19, "DEAD")
+        .event(19, "ALIVE")
+        .event(20, "DEAD")
+        .breaks();
+  }
+
+  @Test
+  void shouldWaitWhileANodeKeepsPausing() {
+    running().fault(PAUSES, 9, 49).does(10, CRASH).event(60, "DEAD").breaks();
+    running().fault(PAUSES, 9, 49).does(10, CRASH).event(75, "DEAD").breaks(DETECTION_TIME);
+  }
+
+  @Test
+  void shouldCallAGroupAProblemExactlyIfItHasTooFewMembers() {
+    assertThat(group(count(40, false, true), count(60, false, false))).isEmpty();
+    assertThat(group(count(40, false, false))).containsExactly(GROUPS);
+    assertThat(group(count(60, false, true))).containsExactly(GROUPS);
+    assertThat(group(new Count(0, 40_000, 40_000, false, Map.of()))).containsExactly(GROUPS);
+    assertThat(group(count(40, true, false))).as("nothing to remember").isEmpty();
+    assertThat(group(count(35, false, true), count(40, true, false))).containsExactly(GROUPS);
+  }
+
+  private static Count count(int at, boolean isPartial, boolean isMet) {
+    return new Count(0, at * 1_000L, at * 1_000L, isPartial, Map.of("g", isMet));
+  }
+
+  /** Checks the counts of a group of two, one of which says goodbye at 50 s. */
+  private static List<Rule> group(Count... counts) {
+    History history = new History(false);
+    new Client(history, "g").says(0, GROUP, 0, ACKNOWLEDGED);
+    new Client(history, "g/a").starts(0).event(0, "ALIVE");
+    Client leaving = new Client(history, "g/b").starts(0).event(0, "ALIVE");
+    leaving.says(50, GOODBYE, 0, ACKNOWLEDGED).event(50, "LEFT");
+    List.of(counts).forEach(history::add);
+    history.over(100_000);
+    return Checker.check(history).findings().stream().map(Finding::rule).toList();
+  }
+
+  private static Client expected() {
+    return new Client().says(10, EXPECT, 3, ACKNOWLEDGED);
+  }
+
+  private static Client running() {
+    return new Client().starts(0).event(0, "ALIVE");
+  }
+
+  private static Client nearFault(Action durableReport, int silence, Outcome outcome) {
+    return running().fault(FREEZE, 9, 20).says(10, durableReport, silence, outcome);
+  }
+
+  private static Client job(Outcome ofSecondBeat) {
+    return new Client()
+        .declares(DeclaredTiming.job(8_000))
+        .fault(FREEZE, 7, 20)
+        .says(0, JOB, 12, ACKNOWLEDGED)
+        .event(0, "ALIVE")
+        .says(8, JOB, 12, ofSecondBeat);
+  }
+
+  private static final class Client {
+    final History history;
+    final String id;
+    final List<Event> log = new ArrayList<>();
+    private DeclaredTiming timing = DeclaredTiming.USUAL;
+
+    Client() {
+      this(new History(false), ID);
+    }
+
+    Client(History history, String id) {
+      this.history = history;
+      this.id = id;
+    }
+
+    Client declares(DeclaredTiming declared) {
+      timing = declared;
+      return this;
+    }
+
+    Client beats(int from, int until) {
+      for (long at = from; at <= until; at++) {
+        history.add(id, new History.Beat(0, at * 1_000, at * 1_000));
+      }
+      return this;
+    }
+
+    /** Cuts a node off from 10 to 30 s. */
+    Client partition(int node) {
+      NodeFault fault = new NodeFault(NodeFault.Kind.PARTITION, node, node, 0, 20_000);
+      history.add(new History.Outage(fault, 10_000, 30_000));
+      return this;
+    }
+
+    Client starts(int at) {
+      return says(at, START, 0, ACKNOWLEDGED);
+    }
+
+    Client does(int at, Action action) {
+      return says(at, action, 0, UNANSWERED);
+    }
+
+    Client says(int at, Action action, int silence, Outcome outcome) {
+      Story.Step step = new Story.Step(action, Protocol.TCP, 0, silence * 1_000L, 0, timing);
+      history.begin(id, History.Act.begun(step, 0, at * 1_000L));
+      history.finish(id, outcome, 0, at * 1_000L);
+      return this;
+    }
+
+    Client fault(NodeFault.Kind kind, int from, int until) {
+      NodeFault fault = new NodeFault(kind, 0, 1, 0, (until - from) * 1_000L);
+      history.add(new History.Outage(fault, from * 1_000L, until * 1_000L));
+      return this;
+    }
+
+    Client event(int at, String verdict) {
+      return event(at, verdict, false, "silent");
+    }
+
+    Client event(int at, String verdict, boolean isPartial, String reason) {
+      long millis = at * 1_000L;
+      Event event = new Event("n1/" + log.size(), id, verdict, isPartial, reason, millis, millis);
+      log.add(event);
+      history.add(event);
+      return this;
+    }
+
+    Client failed(int at) {
+      return event(at, "DEAD", false, ClientLink.FAILURE_REASON);
+    }
+
+    Client partial(int at, String verdict) {
+      return event(at, verdict, true, "silent");
+    }
+
+    Result check(String listed) {
+      history.add(new History.Snapshot(0, 100_000, Map.of(id, listed), log));
+      return Checker.check(history);
+    }
+
+    /** Asserts which rules are broken, if the list agrees with the last event. */
+    void breaks(Rule... rules) {
+      Result result = check(log.get(log.size() - 1).verdict());
+      assertThat(result.findings())
+          .as(result.details())
+          .extracting(Finding::rule)
+          .containsExactly(rules);
+    }
+  }
+}

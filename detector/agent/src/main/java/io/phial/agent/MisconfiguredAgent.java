@@ -1,0 +1,93 @@
+package io.phial.agent;
+
+import io.phial.agent.StatusHttpServer.Answer;
+import io.phial.client.FailedChecks;
+import io.phial.client.Phial;
+import io.phial.protocol.FailedCheck;
+import io.phial.protocol.PodIds;
+import io.phial.protocol.ProtocolTimes;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+
+/**
+ * Keeps a misconfigured agent running in a pod. A crash-looping sidecar makes its pod unready,
+ * which would take the program out of service.
+ */
+final class MisconfiguredAgent {
+  private static final long UNREADY_NANOS = 30_000_000_000L;
+
+  private MisconfiguredAgent() {}
+
+  /**
+   * Logs and reports the problems, and serves the health port for the given time.
+   *
+   * @param config the partly valid settings
+   */
+  static void stay(List<String> problems, AgentConfig config, PrintStream err, long millis)
+      throws InterruptedException {
+    problems.forEach(err::println);
+    try (StatusHttpServer server = config.healthPort() == 0 ? null : bind(config)) {
+      if (server != null) {
+        server.start();
+      }
+      keepReporting(problems.get(0), config, err, millis);
+    } catch (IOException e) {
+      err.println("cannot open the health port either: " + e.getMessage());
+      keepReporting(problems.get(0), config, err, millis);
+    }
+  }
+
+  private static void keepReporting(
+      String problem, AgentConfig config, PrintStream err, long millis)
+      throws InterruptedException {
+    var unregistered = new RegistrationFailureLog(new Log(err), System.nanoTime());
+    long pauseMillis = ProtocolTimes.FAILED_CHECK_REPEAT_NANOS / 1_000_000;
+    for (long waitedMillis = 0; waitedMillis < millis; waitedMillis += pauseMillis) {
+      report(problem, config, unregistered);
+      Thread.sleep(pauseMillis);
+    }
+  }
+
+  /** Lists a sidecar's program as DEAD, because nobody reads the log of a pod that looks well. */
+  static void report(String problem, AgentConfig config, RegistrationFailureLog unregistered) {
+    if (config.endingFile().isEmpty()) {
+      return;
+    }
+    // The query of a check may hold a secret.
+    String cause = PodIds.NOT_WATCHED + problem.replaceFirst("(?s)\\?.*", "");
+    try {
+      Phial phial = Agent.plainClient(config).connect();
+      if (!FailedChecks.report(phial, new FailedCheck(FailedCheck.State.FAILED, 0, cause))) {
+        unregistered.see(phial.status(), System.nanoTime());
+      }
+    } catch (IllegalArgumentException | IllegalStateException e) {
+      // The id or the list of nodes is itself the problem, and the log has that.
+    }
+  }
+
+  private static StatusHttpServer bind(AgentConfig config) throws IOException {
+    Map<String, Supplier<Answer>> paths = new HashMap<>();
+    paths.put("/livez", () -> new Answer(200, "standing by\n"));
+    if (config.ejects()) {
+      // The pod's own probe is gone, so this acts as a default one does.
+      List<ProgramWatch> watches = Agent.watches(config, Path.of("/proc"), null);
+      var passedNanos = new AtomicLong(System.nanoTime() - UNREADY_NANOS);
+      paths.put(
+          "/readyz",
+          () -> {
+            if (watches.stream().allMatch(one -> one.look().is(WatchResult.State.ALIVE))) {
+              passedNanos.set(System.nanoTime());
+            }
+            boolean isReady = System.nanoTime() - passedNanos.get() < UNREADY_NANOS;
+            return new Answer(isReady ? 200 : 503, "standing by\n");
+          });
+    }
+    return new StatusHttpServer(config.healthBind(), config.healthPort(), paths);
+  }
+}

@@ -1,0 +1,137 @@
+package io.phial.agent;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.phial.client.access.Daemons;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedSelectorException;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * Answers HTTP requests for a few short texts, on one thread that waits for no caller. Any pod can
+ * reach this port, and a readiness probe depends on it. The JDK's server gives each caller a
+ * thread, so a few hundred silent connections would make the pod unready.
+ */
+final class StatusHttpServer implements AutoCloseable {
+  /** Beyond this, the oldest connection is closed. A probe sends its request at once. */
+  private static final int CONNECTIONS_MAX = 256;
+
+  private static final int REQUEST_BYTES_MAX = 2_048;
+
+  /** An HTTP response in ASCII. */
+  record Answer(int status, String text) {}
+
+  private final Map<String, Supplier<Answer>> paths;
+  private final ServerSocketChannel server = ServerSocketChannel.open();
+  private final Selector selector = Selector.open();
+  private final Set<SocketChannel> oldestFirst = new LinkedHashSet<>();
+
+  /** Binds the port. Requests are answered after {@link #start}. */
+  StatusHttpServer(String address, int port, Map<String, Supplier<Answer>> paths)
+      throws IOException {
+    this.paths = Map.copyOf(paths);
+    try {
+      server.bind(new InetSocketAddress(InetAddress.getByName(address), port), 4 * CONNECTIONS_MAX);
+      server.configureBlocking(false).register(selector, SelectionKey.OP_ACCEPT);
+    } catch (IOException e) {
+      close();
+      throw new IOException(address + ":" + port + ": " + e.getMessage(), e);
+    }
+  }
+
+  void start() {
+    Daemons.start("phial-agent-health", this::serve);
+  }
+
+  int port() {
+    return server.socket().getLocalPort();
+  }
+
+  private void serve() {
+    while (selector.isOpen()) {
+      try {
+        selector.select(this::onReady);
+      } catch (IOException | ClosedSelectorException e) {
+        // The loop ends if the port was closed.
+      }
+    }
+    Set.copyOf(oldestFirst).forEach(this::drop);
+  }
+
+  private void onReady(SelectionKey key) {
+    try {
+      if (key.channel() instanceof SocketChannel caller) {
+        read(caller, (ByteBuffer) key.attachment());
+      } else {
+        accept();
+      }
+    } catch (IOException | RuntimeException e) {
+      if (key.channel() instanceof SocketChannel caller) {
+        drop(caller);
+      }
+    }
+  }
+
+  private void accept() throws IOException {
+    SocketChannel caller = server.accept();
+    if (caller != null) {
+      oldestFirst.add(caller);
+      caller
+          .configureBlocking(false)
+          .register(selector, SelectionKey.OP_READ, ByteBuffer.allocate(REQUEST_BYTES_MAX));
+    }
+    if (oldestFirst.size() > CONNECTIONS_MAX) {
+      drop(oldestFirst.iterator().next());
+    }
+  }
+
+  private void read(SocketChannel caller, ByteBuffer request) throws IOException {
+    boolean isOver = caller.read(request) < 0 || !request.hasRemaining();
+    String head = ISO_8859_1.decode(request.duplicate().flip()).toString();
+    if (isOver || head.contains("\r\n\r\n")) {
+      String[] words = head.split("[ ?]", 3);
+      Answer answer =
+          paths
+              .getOrDefault(
+                  words.length < 3 ? "" : words[1], () -> new Answer(404, "no such path\n"))
+              .get();
+      String response =
+          ("HTTP/1.1 " + answer.status + (answer.status == 200 ? " OK" : " Failed"))
+              + "\r\nContent-Type: text/plain; version=0.0.4; charset=utf-8\r\nConnection: close"
+              + ("\r\nContent-Length: " + answer.text.length() + "\r\n\r\n" + answer.text);
+      // It fits into the buffer of any socket.
+      caller.write(ISO_8859_1.encode(response));
+      drop(caller);
+    }
+  }
+
+  private void drop(SocketChannel caller) {
+    oldestFirst.remove(caller);
+    closeQuietly(caller);
+  }
+
+  @Override
+  public void close() {
+    closeQuietly(server);
+    closeQuietly(selector);
+  }
+
+  private static void closeQuietly(Closeable resource) {
+    try {
+      resource.close();
+    } catch (IOException e) {
+      // Nothing more can be done with it.
+    }
+  }
+}

@@ -1,0 +1,530 @@
+package io.phial.core.alert;
+
+import io.phial.common.FairShares;
+import io.phial.common.Nanos;
+import io.phial.common.Xxh64;
+import io.phial.core.alert.Alert.Basis;
+import io.phial.core.blind.BlindPeriods;
+import io.phial.core.blind.ProlongedBlindness;
+import io.phial.protocol.ClientIds;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides what one receiver is told, and when. It has no queue: each message is the difference
+ * between the present alerts and what the receiver has accepted so far. So a failed request loses
+ * nothing, and another node can continue from {@link #state}. Times are those of the {@link
+ * AlertClock}. Not thread-safe.
+ */
+public final class NotificationScheduler {
+  /** How long news waits for more news. */
+  public static final long BATCH_MILLIS = 5_000;
+
+  /** The least time between two chat messages, unless Phial has gone blind. */
+  public static final long CHAT_GAP_MILLIS = 30_000;
+
+  /**
+   * Once a client is overdue, the rest of the promised time is for this pause, and for a last beat
+   * that an overloaded node has read late.
+   */
+  private static final long OVERDUE_GAP_MILLIS =
+      (BlindPeriods.ALERT_PROMISE_NANOS - BlindPeriods.ALERT_AFTER_NANOS) / 3 / Nanos.MILLI;
+
+  private static final long REPEAT_MILLIS = 60_000;
+
+  /**
+   * News waits this long at most for a receiver that is back, unless the receiver asks for more.
+   */
+  private static final long BACKOFF_MILLIS_MAX = 15_000;
+
+  private static final int FAILURES_OF_A_PROBLEM = 5;
+  private static final int MIRRORED_PER_REQUEST_MAX = 200;
+
+  /** The rest of a mass failure waits until it has stopped growing, but not for ever. */
+  private static final long WAVE_QUIET_MILLIS = 30_000;
+
+  private static final long WAVE_MILLIS_MAX = 300_000;
+
+  /** A receiver that answers again may mean that a partition is over. The nodes need this long. */
+  private static final long REJOIN_MILLIS = 30_000;
+
+  /** What a message says about an alert. The most urgent comes first. */
+  public enum Update {
+    /** It is open, and the receiver does not know, knows of fewer clients, or knows a warning. */
+    OPENED,
+    /** It opened and closed before the receiver heard of it. */
+    MISSED,
+    /** The receiver knows it as open, and it has closed. */
+    CLOSED,
+    /**
+     * The receiver knew it as open, and it is muted now. Only a mirror hears this. As a state, it
+     * means that the receiver must hear of the alert again.
+     */
+    MUTED,
+    /** The receiver knows it as critical, and it is only a warning now. */
+    EASED,
+    /** It is still open. */
+    REPEATED
+  }
+
+  /**
+   * One item of a message.
+   *
+   * @param isRegraded whether the receiver takes the alert for open with the other severity
+   */
+  public record Notification(Update news, Alert alert, boolean isRegraded) {
+    /** Creates a notice about an alert whose severity has not changed. */
+    public Notification(Update news, Alert alert) {
+      this(news, alert, false);
+    }
+  }
+
+  /**
+   * The last news that the receiver accepted about an alert, and its count and severity then.
+   * {@link Update#MISSED} means that it has accepted none yet.
+   */
+  public record Delivered(Update news, int count, long atMillis, boolean isWarning) {
+    /** Returns whether the receiver takes the alert for open. */
+    public boolean isOpen() {
+      return news == Update.OPENED || news == Update.REPEATED;
+    }
+
+    /** Returns whether the receiver has heard of the alert, but not of its end. */
+    public boolean awaitsEnd() {
+      return isOpen() || news == Update.MUTED;
+    }
+  }
+
+  /**
+   * What must survive a change of the sending node.
+   *
+   * @param told by the hash of an episode
+   * @param notBeforeMillis the end of the pause after a failure
+   * @param acceptedAtMillis when a chat last accepted a message
+   */
+  public record State(Map<Long, Delivered> told, long notBeforeMillis, long acceptedAtMillis) {
+    /** The state of a new receiver. */
+    public static final State EMPTY = new State(Map.of(), 0, 0);
+  }
+
+  private record Burst(int size, long grewMillis) {
+    Burst then(Burst next) {
+      return next.size > size ? next : new Burst(next.size, grewMillis);
+    }
+  }
+
+  private final boolean isMirror;
+  private final boolean areTenantsApart;
+  private final long remindMillis;
+  private final Map<Long, Delivered> told;
+
+  /** The open alerts that a mirror has accepted since the current round of repeats began. */
+  private final Set<Long> repeated = new HashSet<>();
+
+  /** Since when an alert has stood for fewer clients than the receiver knows of. */
+  private final Map<Long, Long> shrunkAtMillis = new HashMap<>();
+
+  /** The members in the last message about blind time. The next sending node tells them again. */
+  private final Map<Long, List<Alert.Member>> toldOverdue = new HashMap<>();
+
+  /** By cause, the mass failures with deaths that the chat has not heard of. */
+  private final Map<String, Burst> waves = new HashMap<>();
+
+  private long roundMillis;
+  private long notBeforeMillis;
+  private long acceptedAtMillis;
+  private boolean isAtWork;
+  private boolean isCutOff;
+  private boolean isCatchingUp;
+  private boolean hasFailed;
+  private long holdUntilMillis;
+  private long pendingSinceMillis = -1;
+  private int failures;
+  private @Nullable List<Notification> sending;
+
+  /**
+   * Continues from a saved state.
+   *
+   * @param isMirror true for an Alertmanager, which needs all open alerts again every minute
+   * @param remindMillis how often a chat is reminded of open alerts; 0 for never
+   * @param areTenantsApart true if the deaths on a machine delay only those of the same tenant
+   */
+  public NotificationScheduler(
+      boolean isMirror, long remindMillis, boolean areTenantsApart, State state) {
+    this.areTenantsApart = areTenantsApart;
+    this.isMirror = isMirror;
+    this.remindMillis = remindMillis;
+    told = new HashMap<>(state.told());
+    notBeforeMillis = state.notBeforeMillis();
+    acceptedAtMillis = state.acceptedAtMillis();
+  }
+
+  /**
+   * Returns the message to send now, or an empty list. No further message follows until {@link
+   * #onAccepted} or {@link #onFailed}. Call about once a second.
+   *
+   * @param alerts all open and closed alerts that concern the receiver
+   */
+  public List<Notification> poll(List<Alert> alerts, Predicate<Alert> isMuted, long nowMillis) {
+    if (sending != null) {
+      return List.of();
+    }
+    if (Math.abs(nowMillis - roundMillis) >= REPEAT_MILLIS) {
+      roundMillis = nowMillis;
+      repeated.clear();
+    }
+    boolean hasPolled = isAtWork;
+    isAtWork = true;
+    List<Notification> all = pending(alerts, isMuted, nowMillis);
+    // The others may have told the receiver that the subject has failed again since. So a
+    // cut-off node tells of a failure, but not of its end.
+    all.replaceAll(
+        it ->
+            isCutOff && it.news == Update.MISSED && it.alert.kind().isAboutClients()
+                ? new Notification(Update.OPENED, it.alert.with(0, it.alert.members()))
+                : it);
+    all.removeIf(notice -> isCutOff && !notice.alert().isOpen() && !notice.alert().isSelfReport());
+    List<Notification> pending = withoutStale(all, nowMillis);
+    boolean isProbe = hasFailed && pending.size() < all.size() && !pending.isEmpty();
+    Predicate<Notification> waits = isMirror ? notice -> false : restOfWave(pending, nowMillis);
+    if (!isProbe && pending.stream().noneMatch(n -> isDue(n, nowMillis) && !waits.test(n))) {
+      pendingSinceMillis = -1;
+      failures = 0;
+      return List.of();
+    }
+    if (notBeforeMillis > nowMillis + BlindPeriods.ALERT_PROMISE_NANOS / Nanos.MILLI) {
+      // A receiver that asks for a long wait hears nothing for as long as one that keeps failing.
+      failures = Math.max(failures, FAILURES_OF_A_PROBLEM);
+    }
+    if (pendingSinceMillis < 0 || pendingSinceMillis > nowMillis) {
+      pendingSinceMillis = hasPolled && !isCutOff ? nowMillis : oldestMillis(pending, nowMillis);
+    }
+    // An alert about blind time is promised within a minute, and there are only a few causes.
+    boolean isUrgent =
+        pending.stream()
+            .anyMatch(n -> n.news() == Update.OPENED && n.alert().kind() == Alert.Kind.BLIND);
+    boolean isTime =
+        nowMillis >= pendingSinceMillis + BATCH_MILLIS
+            && Math.abs(nowMillis - acceptedAtMillis) >= CHAT_GAP_MILLIS;
+    if (nowMillis < notBeforeMillis || !(isUrgent || isTime)) {
+      return List.of();
+    }
+    // One reminder covers all open alerts, so that they do not each get their own.
+    boolean isReminder =
+        !isMirror
+            && pending.stream().anyMatch(n -> n.news() == Update.REPEATED && isDue(n, nowMillis));
+    List<Notification> due =
+        pending.stream()
+            .filter(notice -> isReminder || isProbe || isDue(notice, nowMillis))
+            .sorted(Comparator.comparing(Notification::news))
+            .toList();
+    sending = isMirror ? firstOfEachTenant(due) : due;
+    return sending;
+  }
+
+  /** No tenant waits for the requests that another's thousands of alerts need. */
+  private static List<Notification> firstOfEachTenant(List<Notification> due) {
+    List<Notification> lastFirst = new ArrayList<>(due);
+    Collections.reverse(lastFirst);
+    List<Notification> kept =
+        new ArrayList<>(
+            FairShares.keep(
+                lastFirst, it -> ClientIds.tenant(it.alert.subject()), MIRRORED_PER_REQUEST_MAX));
+    Collections.reverse(kept);
+    return kept;
+  }
+
+  /**
+   * News does not wait again if it has waited at the last sending node, or for the confirmation of
+   * a majority that is gone again. A majority that comes and goes would hold it back for ever.
+   */
+  private static long oldestMillis(List<Notification> pending, long nowMillis) {
+    return pending.stream()
+        .filter(notice -> notice.news() == Update.OPENED)
+        .mapToLong(notice -> notice.alert().openedAtMillis())
+        .reduce(nowMillis, Math::min);
+  }
+
+  /**
+   * Leaves out what a cut-off node could not send. The receiver's next answer may mean that the
+   * network is back, and then the other nodes know better. So the node first reports only on
+   * itself, and sends the rest if it is still cut off a while later.
+   */
+  private List<Notification> withoutStale(List<Notification> pending, long nowMillis) {
+    // A cut-off node has such a report within a minute.
+    boolean canProbe = pending.stream().anyMatch(notice -> notice.alert().isSelfReport());
+    boolean isHeld = isCutOff && ((hasFailed && canProbe) || nowMillis < holdUntilMillis);
+    if (!isHeld && !isCatchingUp) {
+      return pending;
+    }
+    return pending.stream().filter(notice -> notice.alert().isSelfReport()).toList();
+  }
+
+  /** Sets whether this node's facts may be outdated. It then reports only on itself. */
+  public void catchingUp(boolean value) {
+    isCatchingUp = value;
+  }
+
+  /** Sets whether this node reaches no majority, so that the others may have later news. */
+  public void cutOff(boolean value) {
+    isCutOff = value;
+  }
+
+  /**
+   * Returns which deaths wait because a recent message told of many in their group or on their
+   * machine. The deadlines of slow clients are spread over their interval.
+   */
+  private Predicate<Notification> restOfWave(List<Notification> pending, long nowMillis) {
+    record Heard(String cause, long atMillis) {}
+    Map<Heard, Integer> heard = new HashMap<>();
+    Map<String, Integer> unheard = new HashMap<>();
+    for (Notification notice : pending) {
+      Delivered before = told.get(episode(notice.alert()));
+      for (String cause : causes(notice.alert())) {
+        if (Objects.requireNonNull(before).news() == Update.OPENED
+            && Math.abs(nowMillis - before.atMillis()) < WAVE_MILLIS_MAX) {
+          heard.merge(new Heard(cause, before.atMillis()), before.count(), Integer::sum);
+        }
+        if (notice.news() == Update.OPENED) {
+          unheard.merge(cause, notice.alert().count(), Integer::sum);
+        }
+      }
+    }
+    heard.values().removeIf(count -> count < AlertTable.GROUPED_MIN);
+    unheard
+        .keySet()
+        .retainAll(heard.keySet().stream().map(Heard::cause).collect(Collectors.toSet()));
+    waves.keySet().retainAll(unheard.keySet());
+    unheard.forEach((cause, size) -> waves.merge(cause, new Burst(size, nowMillis), Burst::then));
+    return notice ->
+        notice.news() == Update.OPENED
+            && causes(notice.alert()).stream()
+                .map(waves::get)
+                .anyMatch(
+                    wave ->
+                        wave != null && Math.abs(nowMillis - wave.grewMillis) < WAVE_QUIET_MILLIS);
+  }
+
+  /** Returns what the clients of an alert may have failed together with. */
+  private List<String> causes(Alert alert) {
+    if (!alert.kind().isAboutClients()) {
+      return List.of();
+    }
+    String tenant = areTenantsApart ? AlertGrouping.prefixOf(alert.subject()) : "";
+    String group = tenant + "group:" + alert.group();
+    return alert.machine().isEmpty()
+        ? List.of(group)
+        : List.of(group, tenant + "machine:" + alert.machine());
+  }
+
+  private List<Notification> pending(List<Alert> alerts, Predicate<Alert> isMuted, long nowMillis) {
+    told.keySet()
+        .retainAll(alerts.stream().map(NotificationScheduler::episode).collect(Collectors.toSet()));
+    shrunkAtMillis.keySet().retainAll(told.keySet());
+    toldOverdue.keySet().retainAll(told.keySet());
+    Map<String, Alert> latest = new LinkedHashMap<>();
+    alerts.forEach(
+        alert -> latest.merge(alert.key(), alert, (one, other) -> later(one, other, nowMillis)));
+    List<Notification> pending = new ArrayList<>();
+    for (Alert alert : latest.values()) {
+      Update news = news(alert, isMuted.test(alert), nowMillis);
+      if (news != null) {
+        Delivered before = Objects.requireNonNull(told.get(episode(alert)));
+        pending.add(
+            new Notification(
+                news, alert, before.awaitsEnd() && before.isWarning != alert.isWarning()));
+      }
+    }
+    return pending;
+  }
+
+  /**
+   * A subject is mentioned once, with its later episode. An open one is always news: the node that
+   * sent before this one may have called the earlier one resolved.
+   */
+  private Alert later(Alert one, Alert other, long nowMillis) {
+    boolean isOneLater =
+        one.isOpen() || (!other.isOpen() && one.openedAtMillis() > other.openedAtMillis());
+    Alert earlier = isOneLater ? other : one;
+    Alert later = isOneLater ? one : other;
+    if (!isSettled(earlier)) {
+      Delivered before = told.get(episode(earlier));
+      if (!later.isOpen()) {
+        told.computeIfAbsent(episode(later), none -> before);
+      } else if (before != null && before.awaitsEnd()) {
+        // Even if the later episode is never told, the receiver must hear of the end.
+        told.putIfAbsent(episode(later), new Delivered(Update.MUTED, 0, 0, before.isWarning));
+      }
+      remember(Update.CLOSED, earlier, nowMillis);
+    }
+    return later;
+  }
+
+  private @Nullable Update news(Alert alert, boolean isMuted, long nowMillis) {
+    Delivered before =
+        told.computeIfAbsent(episode(alert), none -> new Delivered(Update.MISSED, 0, 0, false));
+    if (isSettled(alert)) {
+      return null;
+    } else if (before.news() == Update.MISSED && (isMuted || alert.basis() == Basis.UNCONFIRMED)) {
+      if (!alert.isOpen() && isMirror && !isMuted) {
+        // A cut-off node may have sent it just before a crash. A mirror ignores an unknown end.
+        return Update.CLOSED;
+      } else if (!alert.isOpen()) {
+        remember(Update.CLOSED, alert, nowMillis);
+      }
+      return null;
+    } else if (before.news() == Update.MISSED) {
+      return alert.isOpen() ? Update.OPENED : Update.MISSED;
+    } else if (!alert.isOpen()) {
+      return Update.CLOSED;
+    } else if (before.news() == Update.MUTED || before.news() == Update.CLOSED) {
+      // An alert that one node has closed may still be open at another.
+      return isMuted || alert.basis() == Basis.UNCONFIRMED ? null : Update.OPENED;
+    } else if (isMuted) {
+      if (isMirror) {
+        return Update.MUTED;
+      }
+      remember(Update.MUTED, alert, nowMillis);
+      return null;
+    } else if (before.isWarning != alert.isWarning()) {
+      Update news = alert.isWarning() ? Update.EASED : Update.OPENED;
+      return alert.basis() == Basis.UNCONFIRMED ? null : news;
+    } else if (hasShrunk(alert, before, nowMillis)) {
+      // Otherwise a few clients that stay dead would hide the next failure of all others.
+      remember(before.news(), alert, before.atMillis());
+      return Update.REPEATED;
+    }
+    boolean hasGrown =
+        alert.kind() == Alert.Kind.BLIND
+            ? hasFurtherOverdue(alert, before)
+                && Math.abs(nowMillis - before.atMillis()) >= OVERDUE_GAP_MILLIS
+            : !isMirror && alert.count() > before.count();
+    return hasGrown ? Update.OPENED : Update.REPEATED;
+  }
+
+  /** The count covers all tenants, so it is news only where the list of names is full. */
+  private boolean hasFurtherOverdue(Alert alert, Delivered before) {
+    return alert.basis() != Basis.UNCONFIRMED
+        && (!toldOverdue.getOrDefault(episode(alert), List.of()).containsAll(alert.members())
+            || (alert.members().size() == ProlongedBlindness.NAMED_MAX
+                && alert.count() > before.count()));
+  }
+
+  private boolean hasShrunk(Alert alert, Delivered before, long nowMillis) {
+    if (alert.count() >= before.count()) {
+      shrunkAtMillis.remove(episode(alert));
+      return false;
+    }
+    long sinceMillis = shrunkAtMillis.computeIfAbsent(episode(alert), first -> nowMillis);
+    return nowMillis - sinceMillis >= WAVE_MILLIS_MAX;
+  }
+
+  private boolean isDue(Notification notice, long nowMillis) {
+    if (notice.news() != Update.REPEATED) {
+      return true;
+    }
+    long episode = episode(notice.alert());
+    return isMirror
+        ? !repeated.contains(episode)
+        : remindMillis > 0
+            && nowMillis - Objects.requireNonNull(told.get(episode)).atMillis() >= remindMillis;
+  }
+
+  /** Records that the receiver accepted the last message. */
+  public void onAccepted(long nowMillis) {
+    for (Notification notice : sending == null ? List.<Notification>of() : sending) {
+      if (isMirror) {
+        repeated.add(episode(notice.alert()));
+      }
+      if (notice.alert().kind() == Alert.Kind.BLIND) {
+        toldOverdue.put(episode(notice.alert()), notice.alert().members());
+      }
+      // A mirror's repeats leave the state as it is, so that nobody has to store it again. But
+      // those of a cut-off node may reopen what the others have closed.
+      if (!isMirror || isCutOff || notice.news() != Update.REPEATED) {
+        remember(
+            notice.alert().isOpen() ? notice.news() : Update.CLOSED, notice.alert(), nowMillis);
+      }
+    }
+    if (!isMirror) {
+      acceptedAtMillis = nowMillis;
+      pendingSinceMillis = -1;
+    }
+    if (hasFailed) {
+      holdUntilMillis = nowMillis + REJOIN_MILLIS;
+    }
+    hasFailed = false;
+    sending = null;
+    failures = 0;
+  }
+
+  /**
+   * Records that the last message failed.
+   *
+   * @param retryAfterMillis how long the receiver asked to wait, or 0; at most an hour
+   */
+  public void onFailed(long retryAfterMillis, long nowMillis) {
+    long backoffMillis = Math.min(BACKOFF_MILLIS_MAX, 2_000L << Math.min(failures, 10));
+    notBeforeMillis = nowMillis + Math.max(backoffMillis, retryAfterMillis);
+    failures++;
+    if (!hasFailed) {
+      holdUntilMillis = nowMillis + BlindPeriods.ALERT_PROMISE_NANOS / Nanos.MILLI;
+    }
+    hasFailed = true;
+    sending = null;
+    // An Alertmanager forgets its alerts when it restarts.
+    repeated.clear();
+  }
+
+  /** Returns whether news is waiting that the receiver keeps refusing. */
+  public boolean isFailing() {
+    return failures >= FAILURES_OF_A_PROBLEM;
+  }
+
+  /** Returns whether {@link #poll} has seen this alert, on this node or an earlier one. */
+  public boolean knows(Alert alert) {
+    return told.containsKey(episode(alert));
+  }
+
+  /** Returns whether the receiver needs to hear no more about this closed alert. */
+  public boolean isSettled(Alert alert) {
+    Delivered before = told.get(episode(alert));
+    return !alert.isOpen() && before != null && before.news() == Update.CLOSED;
+  }
+
+  /**
+   * Returns a copy of what the receiver has accepted. It may also have heard of a doubtful alert
+   * that is being sent. If this node fails now, the next one must not drop that in silence.
+   */
+  public State state() {
+    Map<Long, Delivered> heard = new HashMap<>(told);
+    for (Notification notice : sending == null || hasFailed ? List.<Notification>of() : sending) {
+      if (notice.news == Update.OPENED && notice.alert.basis() != Basis.CONFIRMED) {
+        heard.put(
+            episode(notice.alert), new Delivered(Update.MUTED, 0, 0, notice.alert.isWarning()));
+      }
+    }
+    return new State(Map.copyOf(heard), notBeforeMillis, acceptedAtMillis);
+  }
+
+  private void remember(Update news, Alert alert, long atMillis) {
+    Update state = news == Update.EASED ? Update.OPENED : news;
+    told.put(episode(alert), new Delivered(state, alert.count(), atMillis, alert.isWarning()));
+  }
+
+  /** Returns the key of an alert in {@link State#told}. */
+  public static long episode(Alert alert) {
+    return Xxh64.hash(alert.key(), alert.openedAtMillis());
+  }
+}

@@ -1,0 +1,43 @@
+package io.phial.core.health;
+
+import io.phial.protocol.ClientIds;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * What the operator expects to be there. Immutable.
+ *
+ * @param clients the ids of single clients
+ * @param groups the prefixes of the groups with a minimum
+ * @param managed those of the groups that a controller manages. Each has one alert for all members
+ * @param withinNanos how long an expected client may stay away, and a new group be too small
+ */
+public record ExpectedSet(
+    Set<String> clients, Set<String> groups, Set<String> managed, long withinNanos) {
+  /** No expectations. */
+  public static final ExpectedSet NOTHING = new ExpectedSet(Set.of(), Set.of(), Set.of(), 0);
+
+  /** Copies the sets. */
+  public ExpectedSet {
+    clients = Set.copyOf(clients);
+    groups = Set.copyOf(groups);
+    managed = Set.copyOf(managed);
+  }
+
+  /** Returns the groups whose prefix covers an id. They may be nested. */
+  public List<String> groupsOf(String id) {
+    List<String> found = new ArrayList<>();
+    for (int end = 1; end <= id.length() && !groups.isEmpty(); end++) {
+      if (ClientIds.isGroupEnd(id, end) && groups.contains(id.substring(0, end))) {
+        found.add(id.substring(0, end));
+      }
+    }
+    return found;
+  }
+
+  /** Returns whether a group with a minimum covers an id. */
+  public boolean hasMinimum(String id) {
+    return !groupsOf(id).isEmpty();
+  }
+}

@@ -1,0 +1,164 @@
+package io.phial.core.kubernetes;
+
+import io.phial.common.Nanos;
+import io.phial.common.Quota;
+import io.phial.protocol.ClientIds;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which sick pods may leave their Service. Like Envoy's {@code max_ejection_percent}, it
+ * limits that to half of a group, so a fault that all pods share cannot empty it. Not thread-safe.
+ *
+ * <p>It needs no stored state. A sick pod asks every second, and each answer applies the limit
+ * anew. If the limit shrinks or another node takes over, any excess ends with the next answer, or
+ * else when its grant expires.
+ */
+public final class EjectionLimiter {
+  /** If too many pods are ejected because others went away, that ends within this time. */
+  private static final long EXCESS_NANOS_MAX = 10 * Nanos.SECOND;
+
+  /** After a grant has expired, the kubelet and the proxies need up to 2 s to take the pod back. */
+  public static final long GRANT_NANOS = EXCESS_NANOS_MAX - 2 * Nanos.SECOND;
+
+  /** A pod that has not asked for this long may be gone. */
+  private static final long ASKING_NANOS = 3 * Nanos.SECOND;
+
+  /** The controller's count may not show an ejection yet that is younger than this. */
+  private static final long COUNT_LAG_NANOS = 5 * Nanos.SECOND;
+
+  static final int PER_TENANT_MAX = 2_000;
+  private static final int PODS_MAX = 20_000;
+
+  /** What a pod says of itself. Earlier states are ejected first. */
+  public enum State {
+    /** It has failed its checks in a row. */
+    DEAD,
+    /** It keeps failing between good checks. */
+    FAILING,
+    /** It needs no grant. */
+    WELL
+  }
+
+  /**
+   * What is known about a pod's group.
+   *
+   * @param alive the pods that are heard, and have passed a check since they started
+   * @param isPartial whether some of them may be missing
+   * @param ready how many pods Kubernetes calls ready, or -1 if no controller says so
+   */
+  public record Group(Set<String> alive, boolean isPartial, int ready) {}
+
+  /**
+   * The answer to a pod.
+   *
+   * @param grantMs how long it may stay out of its Service; 0 if it must serve
+   * @param reason why it must serve, or empty
+   */
+  public record Decision(long grantMs, String reason) {}
+
+  /** Since when a pod is ejected, and how many ready pods that has left. */
+  private record Grant(long sinceNanos, long readyAfter) {}
+
+  /** A sick pod, when it asked last, and its grant if it is ejected. */
+  private record Sick(String id, State state, long askedNanos, @Nullable Grant grant) {
+    boolean isOut() {
+      return grant != null;
+    }
+  }
+
+  private final Map<String, Map<String, Sick>> groups = new HashMap<>();
+  private final Quota pods = new Quota();
+
+  /** Creates a table without grants. */
+  public EjectionLimiter() {}
+
+  /** Returns the prefix of a pod's group, with its slash. It is empty if the id has none. */
+  public static String groupOf(String id) {
+    return id.substring(0, id.lastIndexOf('/') + 1);
+  }
+
+  /** Answers a pod, or returns nothing if only an incomplete list speaks against it. */
+  public Optional<Decision> ask(String id, State state, Group group, long nowNanos) {
+    String tenant = ClientIds.tenant(id);
+    Map<String, Sick> own = groups.computeIfAbsent(groupOf(id), first -> new HashMap<>());
+    expire(own, nowNanos);
+    Sick before = own.remove(id);
+    pods.add(tenant, before == null ? 0 : -1);
+    if (state == State.WELL) {
+      return Optional.of(new Decision(0, "it is well"));
+    } else if (pods.of(tenant) >= PER_TENANT_MAX || pods.total() >= PODS_MAX) {
+      return Optional.of(new Decision(0, "too many pods are sick to keep track of them"));
+    }
+    pods.add(tenant, 1);
+    List<Sick> others = List.copyOf(own.values());
+    Grant held = before == null ? null : before.grant;
+    Sick asker = new Sick(id, state, nowNanos, held);
+    String objection = objection(asker, others, group, nowNanos);
+    if (!objection.isEmpty() && group.isPartial) {
+      own.put(id, (before != null && before.isOut()) ? before : asker);
+      return Optional.empty();
+    }
+    Grant grant = held != null ? held : new Grant(nowNanos, ready(others, group, nowNanos) - 1);
+    own.put(id, new Sick(id, state, nowNanos, objection.isEmpty() ? grant : null));
+    return Optional.of(
+        new Decision(objection.isEmpty() ? GRANT_NANOS / Nanos.MILLI : 0, objection));
+  }
+
+  private static String objection(Sick asker, List<Sick> others, Group group, long nowNanos) {
+    // A DEAD pod belongs to its Service for as long as its sidecar asks.
+    long size =
+        group.alive.size()
+            + Stream.concat(Stream.of(asker), others.stream())
+                .filter(
+                    it -> nowNanos - it.askedNanos < ASKING_NANOS && !group.alive.contains(it.id))
+                .count();
+    long unseen = recentGrants(others, nowNanos).count();
+    boolean isLast =
+        asker.isOut() ? group.ready == 0 : (group.ready >= 0 && group.ready - unseen < 2);
+    if (size < 2 || isLast) {
+      return "it is the last ready pod";
+    }
+    Comparator<Sick> order =
+        Comparator.comparing(Sick::state).thenComparing(it -> !it.isOut()).thenComparing(Sick::id);
+    long ahead = others.stream().filter(it -> order.compare(it, asker) < 0).count();
+    long place =
+        asker.isOut() ? ahead : Math.max(ahead, others.stream().filter(Sick::isOut).count());
+    // Not every pod that is heard gets traffic: it may be unready, or belong to a namesake.
+    long staying = asker.isOut() ? group.ready : ready(others, group, nowNanos) - 1;
+    boolean hasRoom = place < size / 2 && (group.ready < 0 || place < staying);
+    return hasRoom ? "" : "at most half of a group may be ejected";
+  }
+
+  /** Returns the controller's count, or less if it does not show the latest ejections yet. */
+  private static long ready(List<Sick> sick, Group group, long nowNanos) {
+    return recentGrants(sick, nowNanos).mapToLong(Grant::readyAfter).reduce(group.ready, Math::min);
+  }
+
+  private static Stream<Grant> recentGrants(List<Sick> sick, long nowNanos) {
+    return sick.stream()
+        .flatMap(pod -> Stream.ofNullable(pod.grant))
+        .filter(grant -> nowNanos - grant.sinceNanos < COUNT_LAG_NANOS);
+  }
+
+  /** Forgets the pods that no longer ask. Call it every few seconds. */
+  public void sweep(long nowNanos) {
+    groups.values().forEach(own -> expire(own, nowNanos));
+    groups.values().removeIf(Map::isEmpty);
+  }
+
+  private void expire(Map<String, Sick> own, long nowNanos) {
+    for (Sick pod : List.copyOf(own.values())) {
+      if (nowNanos - pod.askedNanos >= (pod.isOut() ? GRANT_NANOS : ASKING_NANOS)) {
+        own.remove(pod.id);
+        pods.add(ClientIds.tenant(pod.id), -1);
+      }
+    }
+  }
+}

@@ -1,3 +1,0 @@
-/** What keeps the load of a node bounded and even. */
-@org.jspecify.annotations.NullMarked
-package io.phial.core.limits;

@@ -1,3 +1,0 @@
-/** The facts and the history that every node keeps, and how their copies merge. */
-@org.jspecify.annotations.NullMarked
-package io.phial.core.memory;

@@ -1,0 +1,134 @@
+package io.phial.core.owner;
+
+import static io.phial.common.Nanos.MILLI;
+
+import io.phial.core.owner.ReportPrecedence.Priority;
+import io.phial.core.report.Caller;
+import io.phial.core.report.ConnectionDetails;
+import io.phial.core.report.Message;
+import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Reply.Status;
+import io.phial.core.report.Sender;
+import io.phial.core.shard.Shard;
+import io.phial.core.spec.ClientSpec;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Knows which sender speaks for each client, and so whether a report is news. Not thread-safe. */
+final class SenderTracker {
+  /**
+   * The connection that speaks for a client. Attached to the client's row.
+   *
+   * @param isRun whether it is one run of an expected job. Its beats then count for nothing.
+   */
+  record Holder(
+      String node, int number, long openedNanos, ConnectionDetails details, boolean isRun) {}
+
+  /** Attached instead if a datagram client has also beaten outside its session. */
+  static final Object OUTSIDE_SESSION = new Object();
+
+  static final Reply.Refused STALE = new Reply.Refused("node was paused", 100);
+
+  final Shard shard;
+  final ReportPrecedence precedence;
+  final Set<String> changed;
+  final Owner.Actions actions;
+
+  SenderTracker(
+      Shard shard, ReportPrecedence precedence, Set<String> changed, Owner.Actions actions) {
+    this.shard = shard;
+    this.precedence = precedence;
+    this.changed = changed;
+    this.actions = actions;
+  }
+
+  @Nullable Holder holder(int row) {
+    return row != Shard.NONE && shard.attachment(row) instanceof Holder holder ? holder : null;
+  }
+
+  @Nullable ConnectionDetails connection(int row) {
+    Holder holder = holder(row);
+    return holder == null ? null : holder.details;
+  }
+
+  boolean isHeldBy(int row, String node, int number) {
+    Holder holder = holder(row);
+    return holder != null && holder.number == number && holder.node.equals(node);
+  }
+
+  boolean isFromHolder(Delivery delivery, int row) {
+    return delivery.report().from() instanceof Sender.Connected from
+        && isHeldBy(row, delivery.origin(), from.number());
+  }
+
+  /** Whether the report comes from a connection, and another one speaks for the client. */
+  boolean isFromReplaced(Delivery delivery, int row) {
+    return delivery.report().from() instanceof Sender.Connected
+        && holder(row) != null
+        && !isFromHolder(delivery, row);
+  }
+
+  boolean isInRun(int row) {
+    Holder holder = holder(row);
+    return holder != null && holder.isRun;
+  }
+
+  boolean isViaBroker(int row) {
+    return row != Shard.NONE && shard.spec(row).terms().viaBroker();
+  }
+
+  /** Whether a row only stands for an expected client of which nothing was ever heard. */
+  boolean isStandIn(int row) {
+    return shard.hasNeverCome(row) && !shard.hasNeverAnswered(row);
+  }
+
+  /** See {@link ReportPrecedence#isOutdated}. */
+  boolean isOutdated(Delivery delivery, Priority gravity, int row, long nowNanos) {
+    if (row == Shard.NONE) {
+      return false;
+    }
+    long silenceNanos = shard.silenceNanos(row, nowNanos);
+    boolean isBeating = silenceNanos != Shard.SILENCE_UNKNOWN && !shard.verdict(row).isOver();
+    boolean followsBeats =
+        delivery.report().from() instanceof Sender.Datagram
+            ? shard.attachment(row) != OUTSIDE_SESSION
+            : isFromHolder(delivery, row);
+    return precedence.isOutdated(
+        shard.id(row), delivery, gravity, silenceNanos, isBeating, followsBeats, nowNanos);
+  }
+
+  /** Whether an announced silence is already over, and is old news as a plain beat too. */
+  boolean isSpentSilence(Delivery delivery, int millis, int row, long nowNanos) {
+    return nowNanos - delivery.readNanos() >= millis * MILLI
+        && isOutdated(delivery, Priority.BEAT, row, nowNanos);
+  }
+
+  static int sequence(Delivery delivery) {
+    return delivery.report().from() instanceof Sender.Datagram from ? from.sequence() : -1;
+  }
+
+  Reply.@Nullable Refused register(
+      ClientSpec spec, Caller caller, boolean mayBeKnown, long nowNanos) {
+    Reply.Refused full = actions.register(spec, caller, mayBeKnown, nowNanos);
+    if (full == null) {
+      changed.add(spec.id());
+    }
+    return full;
+  }
+
+  /** Tells a connection that another sender has taken its id. */
+  void replace(
+      @Nullable Holder before,
+      @Nullable ClientSpec known,
+      Caller by,
+      ClientSpec spec,
+      long nowNanos) {
+    if (before != null && known != null) {
+      actions.onReplacedSender(spec, by, before.details.caller(), known.incarnation(), nowNanos);
+      Sender to = new Sender.Connected(spec.id(), before.number);
+      actions.send(before.node, new Message.Notice(to, Status.REPLACED));
+    }
+    shard.attach(shard.rowOf(spec.id()), null);
+  }
+}

@@ -1,3 +1,0 @@
-/** Compact storage for a million clients: rows, their index and their timers. */
-@org.jspecify.annotations.NullMarked
-package io.phial.core.rows;

@@ -1,8 +1,0 @@
-package io.phial.core.saved;
-
-/** Thrown when bytes are not a valid {@link ClientRecord}. */
-public final class MalformedRecordException extends Exception {
-  MalformedRecordException(String message) {
-    super(message);
-  }
-}

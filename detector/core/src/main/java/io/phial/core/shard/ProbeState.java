@@ -1,0 +1,24 @@
+package io.phial.core.shard;
+
+/** Marks a service that Phial probes, and says whether it can at present. */
+final class ProbeState {
+  /** Why there is no result of late; empty if there is one. */
+  String trouble = "";
+
+  /** When the trouble began. Valid while there is any. */
+  long blindSinceNanos;
+
+  /** When the last trouble ended, or long ago. */
+  long blindUntilNanos;
+
+  /** For how long calls were missing when its results last changed. */
+  long gapNanos;
+
+  ProbeState(long nowNanos) {
+    blindUntilNanos = nowNanos - Long.MAX_VALUE / 4;
+  }
+
+  boolean isBlind() {
+    return !trouble.isEmpty();
+  }
+}

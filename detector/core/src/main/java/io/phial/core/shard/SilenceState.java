@@ -1,0 +1,49 @@
+package io.phial.core.shard;
+
+import io.phial.core.blind.BlindPeriod;
+import org.jspecify.annotations.Nullable;
+
+/** What a shard knows about one client's present silence, besides its last beat. Few have one. */
+final class SilenceState {
+  /** When its connection closed. Valid while it has the flag {@link RowFlags#CLOSED}. */
+  long closedNanos;
+
+  /** Whether it has lost its connection, even if that does not count against it. */
+  boolean isDisconnected;
+
+  /** Whether its close no longer counts, because some node still has another connection of it. */
+  boolean isStillConnected;
+
+  /** Whether it has announced this silence. Its last arrival is then the end of that. */
+  boolean isQuiet;
+
+  /** When it made that announcement. */
+  long announcedNanos;
+
+  /** The blind period of this client alone: its record or its connection was on the move. */
+  @Nullable BlindPeriod period;
+
+  /** The time in which it must wait before it may register again. */
+  @Nullable BlindPeriod refusal;
+
+  /** The time since its record was saved, in which it has probably beaten at its last owner. */
+  long unsavedNanos;
+
+  /** For how long its last beat may have waited at its last owner. */
+  long waitedNanos;
+
+  /** Whether its last owner has excused one interval of this silence. */
+  boolean isExcused;
+
+  /** Whether its last owner has suspected it, and so may have waited for a crowd already. */
+  boolean wasSuspect;
+
+  /** Whether it comes from a record, and may still be looking for a node. */
+  boolean isReturning;
+
+  /** When it was first heard again. Valid while it is returning and has been heard. */
+  long backNanos;
+
+  /** Whether its verdict had waited for too long at its last owner. */
+  boolean wasPostponed;
+}

@@ -1,0 +1,137 @@
+package io.phial.core.kubernetes;
+
+import static io.phial.common.Nanos.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.kubernetes.EjectionLimiter.Group;
+import io.phial.core.kubernetes.EjectionLimiter.State;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+class EjectionLimiterTest {
+  private EjectionLimiter ejections = new EjectionLimiter();
+  private long nowNanos = Long.MAX_VALUE - 5 * SECOND;
+
+  @Test
+  void shouldNeverEjectAnOnlyPodThatIsStillListedAsAlive() {
+    assertThat(isGranted("a", State.DEAD, -1, "a")).isFalse();
+    assertThat(isGranted("a", State.DEAD, -1, "a", "b")).isTrue();
+  }
+
+  @Test
+  void shouldPreferADeadPodOnceTheOtherHasBeenTold() {
+    assertThat(isGranted("a", State.FAILING, 3, "a", "b", "c")).isTrue();
+    nowNanos += 6 * SECOND;
+    assertThat(isGranted("b", State.DEAD, 2, "a", "c")).isFalse();
+    assertThat(isGranted("a", State.FAILING, 2, "a", "c")).isFalse();
+    assertThat(isGranted("b", State.DEAD, 3, "a", "c")).isTrue();
+  }
+
+  @Test
+  void shouldKeepTheLastPodThatKubernetesCallsReady() {
+    assertThat(isGranted("a", State.DEAD, 1, "b", "c", "d")).isFalse();
+    assertThat(isGranted("a", State.DEAD, 2, "b", "c", "d")).isTrue();
+    assertThat(isGranted("b", State.DEAD, 2, "c", "d")).as("before the count shows a").isFalse();
+    assertThat(isGranted("a", State.DEAD, 1, "c", "d")).isTrue();
+    assertThat(isGranted("a", State.DEAD, 0, "c", "d")).isFalse();
+  }
+
+  @Test
+  void shouldEjectNoMorePodsThanStayReady() {
+    String[] heard = {"a", "b", "c", "of-namesake-1", "of-namesake-2", "of-namesake-3"};
+    assertThat(isGranted("a", State.FAILING, 3, heard)).isTrue();
+    assertThat(isGranted("b", State.FAILING, 3, heard)).as("before the count shows a").isFalse();
+    nowNanos += 6 * SECOND;
+    assertThat(isGranted("b", State.FAILING, 2, heard)).isFalse();
+    assertThat(isGranted("b", State.FAILING, 5, heard)).isTrue();
+    assertThat(isGranted("c", State.FAILING, 4, heard)).as("once the count shows b").isTrue();
+    assertThat(isGranted("c", State.FAILING, 2, heard)).as("when another is unready").isFalse();
+  }
+
+  @Test
+  void shouldNeitherRenewNorRevokeWithAnIncompleteList() {
+    assertThat(isGranted("a", State.DEAD, -1, "b", "c")).isTrue();
+    assertThat(ejections.ask("shop/web/a", State.DEAD, new Group(Set.of(), true, -1), nowNanos))
+        .isEmpty();
+    assertThat(isGranted("b", State.DEAD, -1, "c")).isFalse();
+  }
+
+  @Test
+  void shouldLetNoTenantUseUpTheTable() {
+    Group group = new Group(Set.of("x", "y"), false, -1);
+    for (int i = 0; i < 11 * EjectionLimiter.PER_TENANT_MAX; i++) {
+      var decision = ejections.ask("flood/" + i + "/a", State.DEAD, group, nowNanos).orElseThrow();
+      assertThat(decision.grantMs() > 0).isEqualTo(i < EjectionLimiter.PER_TENANT_MAX);
+    }
+    assertThat(isGranted("a", State.DEAD, -1, "b")).isTrue();
+    ejections.sweep(nowNanos + EjectionLimiter.GRANT_NANOS);
+    assertThat(ejections.ask("flood/new/a", State.DEAD, group, nowNanos).orElseThrow().grantMs())
+        .isPositive();
+  }
+
+  /** Pods fall sick, recover, come and go. Messages get lost, and other nodes take over. */
+  @Test
+  void shouldEndAnyExcessInTimeAndEjectAsManyAsItMay() {
+    for (int seed = 0; seed < 200; seed++) {
+      Random random = new Random(seed);
+      Map<String, State> pods = new TreeMap<>();
+      Map<String, Long> outUntil = new HashMap<>();
+      int changedAt = 0;
+      int shrunkAt = 0;
+      int excessSeconds = 0;
+      boolean isLossy = seed % 2 == 0;
+      for (int second = 0; second < 600; second++, nowNanos += SECOND) {
+        if (random.nextInt(8) == 0) {
+          String pod = "p" + random.nextInt(7);
+          int what = random.nextInt(5);
+          pods.compute(
+              pod, (same, before) -> what < 3 ? State.values()[what] : what == 3 ? null : before);
+          ejections = what == 4 ? new EjectionLimiter() : ejections;
+          changedAt = second;
+          // The deciding node needs a few seconds to miss a pod that is gone.
+          shrunkAt = what >= 3 ? second : shrunkAt;
+        }
+        String[] alive =
+            pods.keySet().stream().filter(it -> pods.get(it) != State.DEAD).toArray(String[]::new);
+        for (String pod : pods.keySet()) {
+          if (!isLossy || random.nextInt(4) > 0) {
+            boolean isGranted = isGranted(pod, pods.get(pod), -1, alive);
+            if (!isLossy || isGranted || random.nextInt(4) > 0) {
+              outUntil.put(pod, isGranted ? nowNanos + EjectionLimiter.GRANT_NANOS : nowNanos);
+            }
+          }
+        }
+        List<String> sick =
+            pods.keySet().stream().filter(it -> pods.get(it) != State.WELL).toList();
+        long out =
+            sick.stream().filter(it -> outUntil.getOrDefault(it, nowNanos) - nowNanos > 0).count();
+        if (!isLossy && second - shrunkAt > 3) {
+          assertThat(out).as("seed %s at %s", seed, second).isLessThanOrEqualTo(pods.size() / 2);
+        }
+        if (!isLossy && second - changedAt > 9) {
+          assertThat(out)
+              .as("seed %s at %s", seed, second)
+              .isEqualTo(Math.min(sick.size(), pods.size() / 2));
+        }
+        excessSeconds = out > pods.size() / 2 ? excessSeconds + 1 : 0;
+        excessSeconds = shrunkAt == second ? 0 : excessSeconds;
+        assertThat(excessSeconds).as("seed %s at %s", seed, second).isLessThan(10);
+      }
+    }
+  }
+
+  private boolean isGranted(String pod, State state, int ready, String... alive) {
+    Set<String> ids = Set.of(alive).stream().map("shop/web/"::concat).collect(Collectors.toSet());
+    return ejections
+            .ask("shop/web/" + pod, state, new Group(ids, false, ready), nowNanos)
+            .orElseThrow()
+            .grantMs()
+        > 0;
+  }
+}

@@ -1,0 +1,175 @@
+package io.phial.node.admin;
+
+import io.phial.core.alert.Alert;
+import io.phial.core.alert.Incident;
+import io.phial.core.replication.Row;
+import io.phial.node.availability.Availability;
+import io.phial.node.availability.Availability.Downtime;
+import io.phial.node.availability.UnknownPeriods;
+import io.phial.node.availability.UptimeRecorder;
+import io.phial.node.config.Expectation;
+import io.phial.node.database.HistoryReader;
+import io.phial.node.database.HistoryReader.Timeline;
+import io.phial.node.database.IdRanges;
+import io.phial.protocol.ClientIds;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/**
+ * Works out the {@link Availability} from this node's history, for the API and for the alerts.
+ * Times are Unix milliseconds. The simulator runs it too. Thread-safe; no method blocks.
+ */
+public final class AvailabilityQuery {
+  private static final int OWN_ROWS_MAX = 20_000;
+  private static final int CHANGES_MAX = 10_000;
+
+  /** The search for the beginning of an incident goes back by these times, each if it must. */
+  private static final long LOOK_BACK_MILLIS = TimeUnit.MINUTES.toMillis(10);
+
+  private static final long LOOK_BACK_MILLIS_MAX = TimeUnit.DAYS.toMillis(28);
+
+  /** Runs work that is too long for an event loop. */
+  public interface Worker {
+    /** Returns the result of the work. */
+    <T> Future<T> compute(Callable<T> work);
+  }
+
+  /** The availability, and the times in which Phial could tell nothing. */
+  public record Answer(Availability availability, UnknownPeriods unknown) {}
+
+  private final HistoryReader past;
+  private final UptimeRecorder uptime;
+  private final Expectations expectations;
+  private final Predicate<String> isJob;
+  private final Worker worker;
+
+  /** Creates it without asking anything. */
+  public AvailabilityQuery(
+      HistoryReader past,
+      UptimeRecorder uptime,
+      Expectations expectations,
+      Predicate<String> isJob,
+      Worker worker) {
+    this.isJob = isJob;
+    this.past = past;
+    this.uptime = uptime;
+    this.expectations = expectations;
+    this.worker = worker;
+  }
+
+  /**
+   * Returns the availability of some clients.
+   *
+   * @param group the prefix whose declared minimum applies as it was at each time, or empty
+   * @param minimum if above 0, it applies instead
+   * @param parts into how many parts to divide the time; may be 0
+   */
+  public Future<Answer> of(
+      IdRanges clients, String group, int minimum, long fromMillis, long toMillis, int parts) {
+    long keptMillis = past.keptSinceMillis(clients);
+    List<Row> unwritten = uptime.unwritten();
+    // The proof that a node was running comes afterwards.
+    long lastMillis = toMillis + 2 * UptimeRecorder.PROOF_MILLIS;
+    var own = past.between(UptimeRecorder.KIND, fromMillis, lastMillis, OWN_ROWS_MAX);
+    var timelines = past.timelines(clients, fromMillis, toMillis);
+    var minimums = timelines.compose(read -> minimums(group, minimum));
+    Callable<Answer> answer =
+        () -> {
+          List<Row> rows = new ArrayList<>(own.result());
+          long readMillis = rows.size() < OWN_ROWS_MAX ? 0 : rows.get(OWN_ROWS_MAX - 1).atMillis();
+          rows.addAll(unwritten);
+          var unknown =
+              new UnknownPeriods(rows, fromMillis, toMillis, Math.max(keptMillis, readMillis));
+          Map<String, Timeline> members = new TreeMap<>(timelines.result());
+          if (minimums.result().values().stream().anyMatch(needed -> needed > 0)) {
+            // A job does not count for a minimum, so it is no member here either.
+            members
+                .keySet()
+                .removeIf(
+                    isJob.or(id -> id.equals(group) && !ClientIds.isGroupEnd(id, id.length())));
+          }
+          return new Answer(
+              Availability.of(members, unknown, fromMillis, toMillis, minimums.result(), parts),
+              unknown);
+        };
+    return Future.all(own, minimums).compose(read -> worker.compute(answer));
+  }
+
+  /** Goes back from the present minimum, since each change says what it has replaced. */
+  private Future<NavigableMap<Long, Integer>> minimums(String group, int fixed) {
+    Expectation present = expectations.groups().get(Expectation.groupOf(group));
+    if (fixed > 0 || group.isEmpty()) {
+      return Future.succeededFuture(new TreeMap<>(Map.of(Long.MIN_VALUE, fixed)));
+    }
+    return past.latest(
+            AdminWriter.KIND, Expectation.scopeOfGroup(Expectation.groupOf(group)), CHANGES_MAX)
+        .map(
+            changes -> {
+              NavigableMap<Long, Integer> minimums = new TreeMap<>();
+              int minimum = present == null ? 0 : present.min();
+              for (Row change : changes) {
+                Integer before = AdminWriter.minimumBefore(change);
+                if (before != null) {
+                  minimums.putIfAbsent(change.atMillis(), minimum);
+                  minimum = before;
+                }
+              }
+              minimums.put(Long.MIN_VALUE, minimum);
+              return minimums;
+            });
+  }
+
+  /**
+   * Measures what the subject of an alert about a client or a group has been through.
+   *
+   * @param foundMillis a time at which it was failing, or shortly before
+   * @return nothing if the history shows no downtime since then
+   */
+  public Future<Optional<Incident>> incident(Alert alert, long foundMillis, long nowMillis) {
+    return incident(alert, Math.min(foundMillis, nowMillis), nowMillis, LOOK_BACK_MILLIS);
+  }
+
+  private Future<Optional<Incident>> incident(
+      Alert alert, long foundMillis, long nowMillis, long backMillis) {
+    boolean isGroup = alert.kind() == Alert.Kind.GROUP;
+    String subject = alert.subject();
+    IdRanges clients = isGroup ? IdRanges.ofPrefixes(List.of(subject)) : IdRanges.of(subject);
+    long fromMillis = foundMillis - backMillis;
+    return of(clients, isGroup ? subject : "", 0, fromMillis, nowMillis, 0)
+        .compose(
+            answer -> {
+              List<Downtime> own =
+                  answer.availability.downtimes().stream()
+                      .filter(one -> one.toMillis() > foundMillis)
+                      .toList();
+              if (own.isEmpty()) {
+                return Future.succeededFuture(Optional.empty());
+              }
+              Downtime first = own.get(0);
+              boolean isCut = first.fromMillis() - fromMillis == first.unknownBeforeMillis();
+              return isCut && backMillis < LOOK_BACK_MILLIS_MAX
+                  ? incident(alert, foundMillis, nowMillis, 16 * backMillis)
+                  : Future.succeededFuture(Optional.of(sum(own)));
+            });
+  }
+
+  private static Incident sum(List<Downtime> downtimes) {
+    Downtime first = downtimes.get(0);
+    Downtime last = downtimes.get(downtimes.size() - 1);
+    long unknownInLastMillis = last.toMillis() - last.fromMillis() - last.downMillis();
+    return new Incident(
+        first.fromMillis(),
+        last.toMillis(),
+        downtimes.stream().mapToLong(Downtime::downMillis).sum(),
+        (int) downtimes.stream().filter(Downtime::isOutage).count(),
+        last.unknownBeforeMillis() - first.unknownBeforeMillis() + unknownInLastMillis);
+  }
+}

@@ -1,0 +1,472 @@
+package io.phial.node.admin;
+
+import static io.phial.common.Nanos.MILLI;
+
+import io.phial.core.health.ExpectedSet;
+import io.phial.core.replication.Row;
+import io.phial.core.spec.ClientSpec;
+import io.phial.node.admin.AdminWriter.Author;
+import io.phial.node.admin.AdminWriter.RefusedException;
+import io.phial.node.config.AlertAnnotations;
+import io.phial.node.config.Expectation;
+import io.phial.node.replication.NotDurableException;
+import io.phial.node.replication.ReplicatedStore;
+import io.phial.node.replication.ReplicatedStore.Quorum;
+import io.phial.node.replication.RowDetails;
+import io.phial.node.replication.StorageQuota;
+import io.phial.protocol.ClientIds;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The expectations from the settings and the API. Those from the API are facts, and so is each ping
+ * secret. A new secret replaces the old one in a later generation, so no copy can bring that back.
+ * The cost of a change does not depend on their number. Thread-safe; no method blocks.
+ */
+public final class Expectations {
+  /** The kind of the facts that show which expectations an owner has found in its settings. */
+  public static final String DECLARED = "declared";
+
+  private static final String EXPECTATION = StorageQuota.EXPECTATION;
+
+  /** A job's ping secret. Its subject is the job, and its details have the hash. */
+  private static final String PING = "ping";
+
+  /** As version 0.2.0 wrote it: its subject is the hash, and its details name the job. */
+  private static final String SECRET = "secret";
+
+  /**
+   * The outcome of {@link #put}.
+   *
+   * @param isNews false if nothing has changed but what a controller observes
+   */
+  public record Stored(Expectation expectation, boolean hasNewSecret, boolean isNews) {}
+
+  private final ReplicatedStore replicatedStore;
+  private final AdminWriter changes;
+  private final long withinNanos;
+  private volatile Map<String, Expectation> ofSettings = Map.of();
+  private volatile Map<String, String> jobsBySecretOfSettings = Map.of();
+  private final SortedMap<String, Expectation> all = new ConcurrentSkipListMap<>();
+  private final SortedMap<String, Expectation> groups = new ConcurrentSkipListMap<>();
+  private final Map<String, String> jobsBySecret = new ConcurrentHashMap<>();
+  private final Set<String> unreadable = ConcurrentHashMap.newKeySet();
+
+  // Only the memory's loop changes anything, and only it uses these.
+  private final Map<String, Set<String>> secretsByJob = new HashMap<>();
+  private final Map<String, String> pingsByJob = new HashMap<>();
+  private final Map<String, Expectation> ofApi = new HashMap<>();
+
+  private volatile int settingsHash;
+  private volatile long version;
+  private volatile Runnable onChange = () -> {};
+
+  /**
+   * Creates the table. Do so before the memory loads.
+   *
+   * @param withinNanos how long an expected client may take to come
+   */
+  public Expectations(
+      ReplicatedStore replicatedStore, List<Expectation> declared, long withinNanos) {
+    this.replicatedStore = replicatedStore;
+    this.changes = new AdminWriter(replicatedStore);
+    this.withinNanos = withinNanos;
+    declare(declared);
+    version = 0;
+    replicatedStore.listen(this::onRows);
+  }
+
+  /** Replaces the expectations of the settings. */
+  public void reload(List<Expectation> declared) {
+    replicatedStore
+        .loop()
+        .later(
+            0,
+            () -> {
+              long before = version;
+              declare(declared);
+              if (version != before) {
+                onChange.run();
+              }
+            });
+  }
+
+  private void declare(List<Expectation> declared) {
+    Set<String> ids = new TreeSet<>(ofSettings.keySet());
+    ofSettings = declared.stream().collect(Collectors.toMap(Expectation::id, one -> one));
+    jobsBySecretOfSettings =
+        declared.stream()
+            .filter(one -> !one.secretHash().isEmpty())
+            .collect(Collectors.toMap(Expectation::secretHash, Expectation::id));
+    settingsHash =
+        declared.stream()
+            .map(one -> one.id() + one.options() + one.secretHash())
+            .sorted()
+            .toList()
+            .hashCode();
+    ids.addAll(ofSettings.keySet());
+    ids.forEach(this::list);
+  }
+
+  /** Sets what runs on the memory's loop after each change. */
+  public void onChange(Runnable listener) {
+    onChange = listener;
+  }
+
+  private void onRows(List<Row> rows) {
+    long before = version;
+    for (Row row : rows) {
+      String subject = row.text().subject();
+      if (row.text().kind().equals(EXPECTATION)) {
+        followExpectation(subject);
+      } else if (row.text().kind().equals(SECRET)) {
+        followSecret(subject);
+      } else if (row.text().kind().equals(PING)) {
+        followPing(subject);
+      }
+    }
+    if (version != before) {
+      onChange.run();
+    }
+  }
+
+  private void followExpectation(String id) {
+    Row fact = replicatedStore.present(EXPECTATION, id);
+    Expectation now = fact == null ? null : RowDetails.read(fact, fields -> read(id, fields));
+    if (fact != null && now == null) {
+      unreadable.add(id);
+    } else {
+      unreadable.remove(id);
+    }
+    ofApi.compute(id, (same, before) -> now);
+    list(id);
+  }
+
+  /** The settings hide an expectation of the API that has the same id. */
+  private void list(String id) {
+    Expectation now = ofSettings.getOrDefault(id, ofApi.get(id));
+    if (!Objects.equals(now, all.get(id))) {
+      all.compute(id, (same, before) -> now);
+      groups.compute(id, (same, before) -> now != null && now.isGroup() ? now : null);
+      version = replicatedStore.clock();
+    }
+  }
+
+  private static Expectation read(String id, JsonObject fields) {
+    Map<String, String> options = new HashMap<>();
+    fields.forEach(field -> options.put(field.getKey(), String.valueOf(field.getValue())));
+    return Expectation.of(id, options);
+  }
+
+  private void followPing(String job) {
+    Row fact = replicatedStore.present(PING, job);
+    String hash = fact == null ? null : RowDetails.read(fact, fields -> fields.getString("hash"));
+    String before = hash == null ? pingsByJob.remove(job) : pingsByJob.put(job, hash);
+    if (before != null && !before.equals(hash)) {
+      jobsBySecret.remove(before);
+    }
+    if (hash != null) {
+      jobsBySecret.put(hash, job);
+    }
+  }
+
+  private void followSecret(String hash) {
+    Row fact = replicatedStore.present(SECRET, hash);
+    String job = fact == null ? null : RowDetails.read(fact, fields -> fields.getString("job"));
+    if (job != null) {
+      jobsBySecret.put(hash, job);
+      secretsByJob.computeIfAbsent(job, first -> new TreeSet<>()).add(hash);
+    } else if (jobsBySecret.containsKey(hash)) {
+      String before = jobsBySecret.remove(hash);
+      secretsByJob.computeIfPresent(
+          before, (id, own) -> own.remove(hash) && own.isEmpty() ? null : own);
+    }
+  }
+
+  /** Returns all expectations by id. The map follows their changes. */
+  public SortedMap<String, Expectation> all() {
+    return Collections.unmodifiableSortedMap(all);
+  }
+
+  /** As {@link #all}, for the groups. */
+  public SortedMap<String, Expectation> groups() {
+    return Collections.unmodifiableSortedMap(groups);
+  }
+
+  /** Returns a number that changes with the expectations. */
+  public long version() {
+    return version;
+  }
+
+  /** Returns the job for which a ping secret speaks, or null. */
+  public @Nullable ClientSpec jobOf(String secret) {
+    // The time that this takes tells a guesser only about hashes.
+    String hash = Expectation.hashOf(secret);
+    String stored = jobsBySecret.get(hash);
+    String id =
+        jobsBySecretOfSettings.getOrDefault(
+            hash, stored == null || isFromSettings(stored) ? null : stored);
+    Expectation job = id == null ? null : all.get(id);
+    return job == null || job.schedule() == null
+        ? null
+        : ClientSpec.of(job.id()).withSchedule(job.schedule());
+  }
+
+  /** Returns whether only a POST counts as a ping of this job. */
+  public boolean isPostOnly(String id) {
+    Expectation job = all.get(id);
+    return job != null && job.isPostOnly();
+  }
+
+  /**
+   * Completes when {@link #jobOf} can be trusted not to know a secret, because a majority has been
+   * asked. Fails with {@link NotDurableException} if this node cannot tell.
+   */
+  public Future<Void> whenSure() {
+    return replicatedStore.mayLackCluster()
+        ? Future.failedFuture(new NotDurableException("this node has not found its cluster yet"))
+        : replicatedStore.read(ReplicatedStore.Quorum.MAJORITY);
+  }
+
+  /** Returns whether this node has not compared its facts with a majority since it started. */
+  public boolean mayBeOutdated() {
+    return !replicatedStore.nodes().isCaughtUp();
+  }
+
+  /** Returns what is wrong, one sentence each. */
+  public List<String> problems() {
+    return unreadable.stream()
+        .sorted()
+        .limit(1)
+        .map(
+            "this node cannot read some expectations, such as %s; declare them again, or forget them"
+                ::formatted)
+        .toList();
+  }
+
+  /** Returns whether the settings declare this id. */
+  public boolean isFromSettings(String id) {
+    return ofSettings.containsKey(id);
+  }
+
+  /** Returns whether any expectation comes from the API. */
+  public boolean hasStored() {
+    return all.size() > ofSettings.size();
+  }
+
+  /** Returns a hash of the settings' expectations, which is the same on nodes that agree. */
+  public int settingsHash() {
+    return settingsHash;
+  }
+
+  /**
+   * Returns the notes of an id's expectation, or else those of its innermost group that has any.
+   */
+  public AlertAnnotations notesOf(String id) {
+    for (int end = id.length(); end > 0; end--) {
+      Expectation one = (end == id.length() ? all : groups).get(id.substring(0, end));
+      if (one != null
+          && ClientIds.hasPrefix(id, one.scope())
+          && !one.notes().equals(AlertAnnotations.NONE)) {
+        return one.notes();
+      }
+    }
+    return AlertAnnotations.NONE;
+  }
+
+  /** Returns a copy of the ids of all expected clients and groups. */
+  public ExpectedSet expected() {
+    Set<String> clients =
+        all.values().stream()
+            .filter(one -> !one.isGroup())
+            .map(Expectation::id)
+            .collect(Collectors.toSet());
+    Set<String> managed =
+        groups.values().stream()
+            .filter(one -> one.management() != null)
+            .map(Expectation::id)
+            .collect(Collectors.toSet());
+    return new ExpectedSet(clients, Set.copyOf(groups.keySet()), managed, withinNanos);
+  }
+
+  /** As {@link #expected}, without the single clients and without which groups are managed. */
+  public ExpectedSet expectedGroups() {
+    return new ExpectedSet(Set.of(), Set.copyOf(groups.keySet()), Set.of(), withinNanos);
+  }
+
+  /**
+   * Stores an expectation. Fails with {@link RefusedException}, {@link StorageQuota.FullException},
+   * {@link NotDurableException} or {@link ForbiddenException}.
+   *
+   * @param wanted with the secret for a job that has none yet
+   * @param isNewSecret whether that secret replaces the job's present ones
+   * @param mayChange whether the author's right covers a scope
+   */
+  public Future<Stored> put(
+      Expectation wanted, boolean isNewSecret, Author author, Predicate<String> mayChange) {
+    return changes.run(
+        author,
+        Quorum.MAJORITY,
+        rows -> {
+          String id = wanted.id();
+          Expectation before = all.get(id);
+          check(before, mayChange);
+          Expectation next = merge(before, wanted, isNewSecret).withSecretHash("");
+          Row.Text wantedText = replicatedStore.admitted(text(next, author));
+          boolean isNewJob = before == null || before.schedule() == null;
+          boolean needsSecret =
+              next.management() == null
+                  && (isNewJob || !(pingsByJob.containsKey(id) || secretsByJob.containsKey(id)));
+          boolean hasNewSecret = next.schedule() != null && (isNewSecret || needsSecret);
+          if (hasNewSecret) {
+            revokeOldSecrets(id, author, rows);
+            String hash = JsonObject.of("hash", wanted.secretHash()).encode();
+            rows.add(replicatedStore.declare(new Row.Text(PING, id, "", hash, author.name())));
+          }
+          Row present = replicatedStore.present(EXPECTATION, id);
+          Row unchanged = next.equals(before) ? present : null;
+          rows.add(unchanged != null ? unchanged : replicatedStore.put(wantedText));
+          // A controller reports counts all the time. Anybody else who does so leaves a trace.
+          boolean isObservation =
+              before != null
+                  && before.differsOnlyInObservations(next)
+                  && present != null
+                  && author.isSameAs(present.text().author());
+          boolean isNews = (unchanged == null && !isObservation) || hasNewSecret;
+          if (isNews) {
+            String text =
+                "expects " + next.describe() + (hasNewSecret ? " with a new ping URL" : "");
+            rows.add(
+                AdminWriter.record(
+                    replicatedStore,
+                    next.scope(),
+                    text,
+                    author.name(),
+                    before == null ? 0 : before.min()));
+          }
+          onRows(rows);
+          return new Stored(next, hasNewSecret, isNews);
+        });
+  }
+
+  /** Adds a change that touches no expectation to the history. */
+  public void record(String id, String text, Author author) {
+    AdminWriter.record(replicatedStore, id, text, author.name());
+  }
+
+  /** The author's right does not cover the expectation that has this id. */
+  public static final class ForbiddenException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    ForbiddenException(String id) {
+      super(id, null, false, false);
+    }
+  }
+
+  private void check(@Nullable Expectation present, Predicate<String> mayChange) {
+    if (present != null && !mayChange.test(present.scope())) {
+      throw new ForbiddenException(present.id());
+    } else if (present != null && isFromSettings(present.id())) {
+      throw new RefusedException(
+          present.id()
+              + " is declared in the setting "
+              + (present.probe() == null ? "expect.ids" : "probe.targets")
+              + "; change it there");
+    }
+  }
+
+  private static Expectation merge(
+      @Nullable Expectation before, Expectation wanted, boolean isNewSecret) {
+    if (before != null && before.probe() != null && wanted.probe() == null) {
+      throw new RefusedException(wanted.id() + " is a probe; forget it first");
+    } else if (before == null || before.schedule() == null) {
+      if (isNewSecret && wanted.schedule() == null) {
+        throw new RefusedException(wanted.id() + " needs a schedule to get a ping URL");
+      }
+      return wanted;
+    } else if (wanted.isGroup() || wanted.probe() != null) {
+      throw new RefusedException(wanted.id() + " is a job with a ping URL; forget it first");
+    }
+    return wanted.schedule() == null ? before : wanted;
+  }
+
+  private static Row.Text text(Expectation one, Author author) {
+    JsonObject fields = new JsonObject();
+    one.options().forEach(fields::put);
+    return new Row.Text(EXPECTATION, one.id(), "", fields.encode(), author.name());
+  }
+
+  private void revokeOldSecrets(String id, Author author, List<Row> rows) {
+    for (String hash : secretsByJob.getOrDefault(id, Set.of())) {
+      rows.addAll(replicatedStore.remove(SECRET, hash, author.name()));
+    }
+  }
+
+  /**
+   * Removes the expectation of a client or a group, and returns whether there was one. Fails like
+   * {@link #put}.
+   */
+  public Future<Boolean> forget(String id, Author author, Predicate<String> mayChange) {
+    return changes.run(
+        author,
+        Quorum.MAJORITY,
+        rows -> {
+          Expectation known = all.getOrDefault(id, groups.get(Expectation.groupOf(id)));
+          check(known, mayChange);
+          if (known == null && !mayChange.test(id)) {
+            throw new ForbiddenException(id);
+          }
+          String subject = known == null ? id : known.id();
+          remove(subject, author, rows);
+          if (known != null) {
+            rows.add(
+                AdminWriter.record(
+                    replicatedStore,
+                    known.scope(),
+                    "forgets " + known.text(),
+                    author.name(),
+                    known.min()));
+          }
+          onRows(rows);
+          return known != null;
+        });
+  }
+
+  private void remove(String id, Author author, List<Row> rows) {
+    revokeOldSecrets(id, author, rows);
+    rows.addAll(replicatedStore.remove(PING, id, author.name()));
+    rows.addAll(replicatedStore.remove(EXPECTATION, id, author.name()));
+  }
+
+  /** Removes the API's expectations with a prefix, and returns their number. On the loop. */
+  int removeAll(String prefix, Author author) {
+    List<Expectation> own =
+        ofApi.values().stream().filter(one -> ClientIds.hasPrefix(one.scope(), prefix)).toList();
+    List<Row> rows = new ArrayList<>();
+    own.forEach(one -> remove(one.id(), author, rows));
+    onRows(rows);
+    return own.size();
+  }
+
+  /** Returns for how long nodes have been running since an id's expectation was written, or 0. */
+  public long expectedForNanos(String id) {
+    Row fact = replicatedStore.present(isFromSettings(id) ? DECLARED : EXPECTATION, id);
+    return fact == null
+        ? 0
+        : Math.max(0, replicatedStore.runningMillis() - fact.bornMillis()) * MILLI;
+  }
+}

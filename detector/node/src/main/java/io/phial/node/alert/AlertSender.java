@@ -1,0 +1,415 @@
+package io.phial.node.alert;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.alert.Alert;
+import io.phial.core.alert.AlertTable.SavedAlert;
+import io.phial.core.alert.NodeProblem;
+import io.phial.core.alert.NotificationScheduler;
+import io.phial.node.config.AlertAnnotations;
+import io.phial.node.config.AlertReceiver;
+import io.phial.node.config.AlertSettings;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
+import io.phial.node.outbound.ReceiverClient;
+import io.phial.node.outbound.ReceiverClient.Answer;
+import io.phial.protocol.ClientIds;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends alerts to the receivers and calls the watchdog, while this node evaluates the alerts. Each
+ * receiver has its own {@link NotificationScheduler}, so one that is away delays no other.
+ * Thread-safe.
+ */
+public final class AlertSender {
+  private static final Logger LOG = LoggerFactory.getLogger(AlertSender.class);
+
+  /** How long a receiver may take to answer. */
+  public static final Duration TIMEOUT = Duration.ofSeconds(8);
+
+  private static final long WATCHDOG_MILLIS = 60_000;
+  private static final long WATCHDOG_RETRY_MILLIS = 10_000;
+  private static final long REJOIN_MILLIS = 20_000;
+  private static final long ISOLATED_RETRY_MILLIS = 600_000;
+  private static final int WATCHDOG_FAILURES_OF_A_PROBLEM = 4;
+
+  /** The way to the receivers. Its futures never fail. */
+  public interface Transport {
+    /** Posts a body to a receiver. */
+    Future<Answer> post(AlertReceiver receiver, String body);
+  }
+
+  /** What one receiver answered to a test message. */
+  public record TestResult(String name, String format, boolean accepted, String answer) {}
+
+  private volatile AlertSettings settings;
+  private volatile Function<String, AlertAnnotations> notes = id -> AlertAnnotations.NONE;
+  private volatile BiConsumer<String, Alert> onTold = (receiver, alert) -> {};
+  private final Transport transport;
+  private final boolean areTenantsApart;
+  private final String cluster;
+  private final Supplier<String> page;
+  private final Counter accepted;
+  private final Counter failed;
+  private final Map<String, NotificationScheduler> notifiers = new HashMap<>();
+  private final Map<String, String> errors = new HashMap<>();
+  private final Map<String, Future<?>> lastRequests = new HashMap<>();
+  private final Map<String, Long> failedAtMillis = new HashMap<>();
+  private final Map<String, Long> failingSinceMillis = new HashMap<>();
+  private Map<List<String>, Long> mentioned = new HashMap<>();
+  private long isolatedUntilMillis;
+  private boolean isSending;
+  private long nowMillis;
+  private long watchdogCalledMillis;
+  private int watchdogFailures;
+  private String watchdogError = "";
+
+  /** Creates an idle delivery. The URL of this node's page is known only after the start. */
+  public AlertSender(
+      Vertx vertx, NodeConfig config, Supplier<String> ownPage, MeterRegistry meters) {
+    this(config, http(vertx), ownPage, meters);
+  }
+
+  /** Creates an idle delivery with another way to the receivers. */
+  public AlertSender(
+      NodeConfig config, Transport transport, Supplier<String> ownPage, MeterRegistry meters) {
+    this.transport = transport;
+    settings = config.delivery();
+    areTenantsApart = config.auth().isEnabled();
+    cluster = config.get(Settings.CLUSTER_NAME);
+    page = config.publicUrl().isEmpty() ? ownPage : config::publicUrl;
+    accepted = meters.counter("phial.alerts.requests", "result", "accepted");
+    failed = meters.counter("phial.alerts.requests", "result", "failed");
+    restore(Map.of());
+  }
+
+  private static Transport http(Vertx vertx) {
+    Map<AlertReceiver, ReceiverClient> clients = new ConcurrentHashMap<>();
+    return (receiver, body) -> {
+      boolean isText = receiver.format() == AlertReceiver.Format.TEXT;
+      Map<String, String> headers = new HashMap<>();
+      receiver.headers().forEach((name, value) -> headers.put(name, value.text()));
+      headers.putIfAbsent(
+          "content-type", isText ? "text/plain; charset=utf-8" : "application/json");
+      // A reload may have given the name another URL.
+      clients
+          .keySet()
+          .removeIf(known -> known.name().equals(receiver.name()) && !known.equals(receiver));
+      return clients
+          .computeIfAbsent(receiver, first -> new ReceiverClient(vertx, first.url(), TIMEOUT))
+          .post(headers, Buffer.buffer(body));
+    };
+  }
+
+  /** Returns what each receiver was told, by its name. */
+  public synchronized Map<String, NotificationScheduler.State> state() {
+    Map<String, NotificationScheduler.State> state = new HashMap<>();
+    notifiers.forEach((name, notifier) -> state.put(name, notifier.state()));
+    return state;
+  }
+
+  /**
+   * What the receivers have heard.
+   *
+   * @param mentioned the notices that were accepted since the last time, by receiver and key, with
+   *     the time of the alerts at which each was sent
+   */
+  record Progress(
+      Map<String, NotificationScheduler.State> state, Map<List<String>, Long> mentioned) {}
+
+  synchronized Progress takeProgress() {
+    var progress = new Progress(state(), mentioned);
+    mentioned = new HashMap<>();
+    return progress;
+  }
+
+  /** Continues from a {@link #state}. Answers to earlier requests no longer count. */
+  public synchronized void restore(Map<String, NotificationScheduler.State> state) {
+    for (AlertReceiver receiver : settings.receivers()) {
+      begin(receiver, state.getOrDefault(receiver.name(), NotificationScheduler.State.EMPTY));
+    }
+  }
+
+  private void begin(AlertReceiver receiver, NotificationScheduler.State state) {
+    boolean isMirror = receiver.format() == AlertReceiver.Format.ALERTMANAGER;
+    notifiers.put(
+        receiver.name(),
+        new NotificationScheduler(isMirror, settings.remind().toMillis(), areTenantsApart, state));
+  }
+
+  /** Takes new receivers and a new watchdog. A new or changed receiver hears of all open alerts. */
+  public synchronized void reconfigure(AlertSettings next) {
+    List<AlertReceiver> before = settings.receivers();
+    settings =
+        new AlertSettings(next.receivers(), settings.remind(), settings.pageUrl(), next.watchdog());
+    watchdogFailures = next.watchdog() == null ? 0 : watchdogFailures;
+    for (AlertReceiver gone : before) {
+      if (!next.receivers().contains(gone)) {
+        notifiers.remove(gone.name());
+        errors.remove(gone.name());
+        failingSinceMillis.remove(gone.name());
+        lastRequests.remove(gone.name());
+      }
+    }
+    next.receivers().stream()
+        .filter(one -> !before.contains(one))
+        .forEach(one -> begin(one, NotificationScheduler.State.EMPTY));
+  }
+
+  /** Sets what finds the notes for an id. */
+  public void notes(Function<String, AlertAnnotations> byId) {
+    notes = byId;
+  }
+
+  /** Returns what an alert repeats of its expectation. */
+  AlertAnnotations notesOf(Alert alert) {
+    return alert.kind().isAboutPhial() ? AlertAnnotations.NONE : notes.apply(alert.subject());
+  }
+
+  /** Sets what hears that a receiver has accepted the first news of an alert. */
+  void onTold(BiConsumer<String, Alert> listener) {
+    onTold = listener;
+  }
+
+  /** Completes when the {@link #state} covers all messages that have gone out so far. */
+  synchronized Future<?> answered() {
+    return Future.join(List.copyOf(lastRequests.values()));
+  }
+
+  /**
+   * Sets whether this node reaches no majority, and whether it still waits for one since its start.
+   */
+  synchronized void cutOff(boolean value, boolean isCatchingUp) {
+    notifiers.values().forEach(notifier -> notifier.cutOff(value));
+    notifiers.values().forEach(notifier -> notifier.catchingUp(isCatchingUp));
+  }
+
+  /**
+   * Notes that this node seems to be on a dark machine. The other nodes tell of that. If a receiver
+   * fails too, the next message to get through would only repeat it, so none is sent for a while.
+   */
+  synchronized void onIsolated(long nowMillis) {
+    isolatedUntilMillis = nowMillis + REJOIN_MILLIS;
+  }
+
+  private boolean isHeld(AlertReceiver receiver) {
+    Long atMillis = failedAtMillis.get(receiver.name());
+    return nowMillis < isolatedUntilMillis
+        && atMillis != null
+        && nowMillis - atMillis < ISOLATED_RETRY_MILLIS;
+  }
+
+  /** Notes that another node sends. */
+  public synchronized void rest() {
+    isSending = false;
+  }
+
+  /**
+   * Sends what is due. Call about once a second.
+   *
+   * @param rows the hidden, open and closed alerts
+   * @param canTell whether a death would open an alert now
+   * @param nowMillis the time of the alerts
+   * @param toEpochMillis what turns that into the time of the wall clock
+   */
+  public synchronized void step(
+      List<SavedAlert> rows,
+      Predicate<Alert> isMuted,
+      boolean canTell,
+      long nowMillis,
+      long toEpochMillis) {
+    this.nowMillis = nowMillis;
+    isSending = true;
+    for (AlertReceiver receiver : settings.receivers()) {
+      NotificationScheduler notifier = Objects.requireNonNull(notifiers.get(receiver.name()));
+      List<Alert> own =
+          rows.stream()
+              .filter(row -> row.alert().openedAtMillis() != 0)
+              .flatMap(row -> shown(receiver, row))
+              .toList();
+      List<NotificationScheduler.Notification> notices =
+          isHeld(receiver) ? List.of() : notifier.poll(own, isMuted, nowMillis);
+      if (!notices.isEmpty()) {
+        Map<Long, SavedAlert> byEpisode = new HashMap<>();
+        rows.forEach(row -> byEpisode.put(NotificationScheduler.episode(row.alert()), row));
+        var messages =
+            new ReceiverMessages(
+                cluster,
+                page.get(),
+                toEpochMillis,
+                this::notesOf,
+                alert ->
+                    ReceiverMessages.length(
+                        Objects.requireNonNull(byEpisode.get(NotificationScheduler.episode(alert))),
+                        nowMillis));
+        lastRequests.put(
+            receiver.name(),
+            send(receiver, messages.of(receiver.format(), notices, nowMillis))
+                .andThen(
+                    answer ->
+                        onAnswer(receiver.name(), notifier, notices, nowMillis, answer.result())));
+      }
+    }
+    AlertReceiver watchdog = settings.watchdog();
+    long pauseMillis = watchdogFailures == 0 ? WATCHDOG_MILLIS : WATCHDOG_RETRY_MILLIS;
+    if (watchdog != null
+        && canTell
+        && Math.abs(nowMillis - watchdogCalledMillis) >= pauseMillis
+        && notifiers.values().stream().noneMatch(NotificationScheduler::isFailing)) {
+      watchdogCalledMillis = nowMillis;
+      send(watchdog, "{}").onSuccess(this::onWatchdogAnswer);
+    }
+  }
+
+  /**
+   * An alert opens a moment after its subject has failed, and closes minutes after its recovery.
+   */
+
+  /** Returns what a receiver may hear of an alert, if anything. */
+  private Stream<Alert> shown(AlertReceiver receiver, SavedAlert row) {
+    Alert alert = row.alert();
+    String prefix = receiver.prefix();
+    if (covers(receiver, alert)) {
+      return Stream.of(alert.withMembers(id -> ClientIds.hasPrefix(id, prefix)));
+    } else if (alert.kind() != Alert.Kind.MANY) {
+      return Stream.empty();
+    }
+    // A fold that is wider than the prefix must not name the clients of others.
+    List<String> own =
+        Stream.concat(row.clients().stream(), alert.examples().stream())
+            .filter(id -> ClientIds.hasPrefix(id, prefix))
+            .distinct()
+            .toList();
+    boolean mayBeUnnamed =
+        row.steadyAtMillis() == 0
+            && alert.count() > row.clients().size()
+            && ClientIds.hasPrefix(prefix, alert.subject());
+    return !own.isEmpty()
+            || mayBeUnnamed
+            || Objects.requireNonNull(notifiers.get(receiver.name())).knows(alert)
+        ? Stream.of(alert.partOf(own))
+        : Stream.empty();
+  }
+
+  /**
+   * A group also concerns a receiver that hears about only some of its members, and a dark machine
+   * those whose workloads it has hit. Blind time concerns all, since it may hide any death.
+   */
+  private static boolean covers(AlertReceiver receiver, Alert alert) {
+    String prefix = receiver.prefix();
+    return alert.kind() == Alert.Kind.BLIND
+        || alert.hasHit(id -> ClientIds.hasPrefix(id, prefix) || ClientIds.hasPrefix(prefix, id))
+        || ClientIds.hasPrefix(alert.kind() == Alert.Kind.PHIAL ? "" : alert.subject(), prefix)
+        || (alert.kind() == Alert.Kind.GROUP && ClientIds.hasPrefix(prefix, alert.subject()));
+  }
+
+  private Future<Answer> send(AlertReceiver receiver, String body) {
+    return transport
+        .post(receiver, body)
+        .onSuccess(answer -> (answer.isOk() ? accepted : failed).increment());
+  }
+
+  private synchronized void onAnswer(
+      String name,
+      NotificationScheduler notifier,
+      List<NotificationScheduler.Notification> notices,
+      long sentMillis,
+      Answer answer) {
+    failedAtMillis.compute(name, (same, before) -> answer.isOk() ? null : (Long) nowMillis);
+    if (answer.isOk()) {
+      notices.stream()
+          .filter(
+              one ->
+                  one.news() == NotificationScheduler.Update.OPENED
+                      || one.news() == NotificationScheduler.Update.MISSED)
+          .forEach(one -> onTold.accept(name, one.alert()));
+      notifier.onAccepted(nowMillis);
+      notices.forEach(one -> mentioned.put(List.of(name, one.alert().key()), sentMillis));
+      failingSinceMillis.remove(name);
+      if (errors.remove(name) != null) {
+        LOG.info("alert receiver recovered name={}", name);
+      }
+    } else {
+      notifier.onFailed(answer.retryAfterMillis(), nowMillis);
+      if (errors.put(name, answer.text()) == null) {
+        failingSinceMillis.put(name, sentMillis);
+        LOG.warn("alert receiver failed name={}, retrying: {}", name, answer.text());
+      }
+    }
+  }
+
+  private synchronized void onWatchdogAnswer(Answer answer) {
+    watchdogFailures = answer.isOk() ? 0 : watchdogFailures + 1;
+    watchdogError = answer.text();
+  }
+
+  /** Returns whether all receivers have heard enough of this closed alert. */
+  public synchronized boolean isSettled(Alert alert) {
+    for (AlertReceiver receiver : settings.receivers()) {
+      NotificationScheduler notifier = Objects.requireNonNull(notifiers.get(receiver.name()));
+      if ((covers(receiver, alert) || notifier.knows(alert)) && !notifier.isSettled(alert)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Returns a problem for each receiver that keeps failing. */
+  public synchronized List<NodeProblem> problems() {
+    List<NodeProblem> problems = new ArrayList<>();
+    for (AlertReceiver receiver : settings.receivers()) {
+      String name = receiver.name();
+      if (Objects.requireNonNull(notifiers.get(name)).isFailing()) {
+        String error = errors.getOrDefault(name, "it asked for a pause");
+        problems.add(
+            new NodeProblem(
+                NodeProblem.Cause.RECEIVER,
+                "the receiver " + name + " does not accept alerts: " + error,
+                nowMillis - failingSinceMillis.getOrDefault(name, nowMillis)));
+      }
+    }
+    if (watchdogFailures >= WATCHDOG_FAILURES_OF_A_PROBLEM) {
+      problems.add(
+          new NodeProblem(
+              NodeProblem.Cause.WATCHDOG,
+              "calls to alerts.watchdog-url fail: " + watchdogError,
+              (watchdogFailures - 1) * WATCHDOG_RETRY_MILLIS));
+    }
+    return isSending ? problems : List.of();
+  }
+
+  /** Sends a test message to each receiver whose prefix passes a test. Never fails. */
+  Future<List<TestResult>> test(Predicate<String> isWanted) {
+    List<Future<TestResult>> results =
+        settings.receivers().stream()
+            .filter(one -> isWanted.test(one.prefix()))
+            .map(this::test)
+            .toList();
+    return Future.all(results).map(done -> results.stream().map(Future::result).toList());
+  }
+
+  private Future<TestResult> test(AlertReceiver receiver) {
+    String format = receiver.format().word();
+    return send(
+            receiver,
+            new ReceiverMessages(cluster, page.get(), 0)
+                .test(receiver.format(), System.currentTimeMillis()))
+        .map(answer -> new TestResult(receiver.name(), format, answer.isOk(), answer.text()));
+  }
+}

@@ -1,0 +1,503 @@
+package io.phial.node.alert;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.phial.common.FairShares;
+import io.phial.core.alert.Alert;
+import io.phial.core.alert.AlertClock;
+import io.phial.core.alert.AlertTable;
+import io.phial.core.alert.Incident;
+import io.phial.core.alert.NotificationScheduler;
+import io.phial.core.record.ClientRecord;
+import io.phial.core.replication.ReplicationLane;
+import io.phial.core.replication.Row;
+import io.phial.node.api.Json;
+import io.phial.node.replication.JobStore;
+import io.phial.node.replication.NotificationRows;
+import io.phial.node.replication.ReplicatedStore;
+import io.phial.protocol.ClientIds;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps each alert as one fact, and what each receiver has heard of it as another. A fact gets a
+ * new generation only when its alert opens for certain, or a receiver accepts news of it. So after
+ * a partition, the side that spoke last wins, and the receiver believes what that side knows.
+ *
+ * <p>Beginnings and ends are also history. Use it from one thread at a time.
+ */
+final class AlertStore {
+  private static final Logger LOG = LoggerFactory.getLogger(AlertStore.class);
+  private static final String ALERT = "alert-state";
+
+  /** Its subject is the name of the receiver, a space, and the key of the alert. */
+  private static final String TOLD = "alert-told";
+
+  private static final String CLOCK = "alert-clock";
+
+  /** Version 0.2.0 kept whole tables. */
+  private static final String TABLE = "alerts";
+
+  private static final List<String> KINDS = List.of(ALERT, TOLD, CLOCK, TABLE);
+
+  /** A fact that was saved this shortly ago tells the present time of the alerts. */
+  private static final long FRESH_MICROS = 2_000_000;
+
+  private static final int FAILED_RUNS_PER_STEP = 500;
+
+  /** The closed episodes of a key that are not told yet, and then the present one. */
+  record Episodes(List<AlertTable.SavedAlert> rows) {
+    Episodes {
+      Objects.requireNonNull(rows, "rows");
+    }
+  }
+
+  /** By {@link NotificationScheduler#episode}. */
+  record Deliveries(Map<Long, NotificationScheduler.Delivered> told) {
+    Deliveries {
+      Objects.requireNonNull(told, "told");
+    }
+  }
+
+  /** The time of the alerts and of the wall clock at one moment, and the receivers' pauses. */
+  record Time(long clockMillis, long epochMillis, Map<String, NotificationScheduler.State> pauses) {
+    Time {
+      Objects.requireNonNull(pauses, "pauses");
+    }
+  }
+
+  record OldTable(OldCopy copy, long clockMillis, long epochMillis) {
+    OldTable {
+      Objects.requireNonNull(copy, "copy");
+    }
+  }
+
+  record OldCopy(List<AlertTable.SavedAlert> rows, Map<String, NotificationScheduler.State> told) {
+    OldCopy {
+      Objects.requireNonNull(rows, "rows");
+      Objects.requireNonNull(told, "told");
+    }
+  }
+
+  private final ReplicatedStore replicatedStore;
+  private final AlertClock clock;
+
+  // What the facts said when this node last read or wrote them.
+  private final Map<String, Episodes> alerts = new LinkedHashMap<>();
+  private final Map<String, Deliveries> heard = new HashMap<>();
+  private Map<String, NotificationScheduler.State> pauses = Map.of();
+
+  /** The kinds and subjects that other processes have changed since then. */
+  private final Set<List<String>> unread = ConcurrentHashMap.newKeySet();
+
+  /** The failed runs that one step has seen, and those that two have, and so are in an alert. */
+  private Set<Row> seenOnce = Set.of();
+
+  private final List<Row> seenTwice = new ArrayList<>();
+
+  AlertStore(ReplicatedStore replicatedStore, AlertClock clock) {
+    this.replicatedStore = replicatedStore;
+    this.clock = clock;
+    replicatedStore.listen(this::onRows);
+    KINDS.forEach(kind -> onRows(replicatedStore.facts(kind)));
+  }
+
+  private void onRows(List<Row> rows) {
+    rows.stream()
+        .filter(row -> KINDS.contains(row.text().kind()) && !replicatedStore.isOwn(row))
+        .forEach(row -> unread.add(List.of(row.text().kind(), row.text().subject())));
+  }
+
+  boolean hasUnread() {
+    return !unread.isEmpty();
+  }
+
+  /** Reads what other processes have written. It can take long. */
+  void read() {
+    for (Iterator<List<String>> names = unread.iterator(); hasUnread(); ) {
+      names = names.hasNext() ? names : unread.iterator();
+      List<String> name = names.next();
+      unread.remove(name);
+      Row fact = replicatedStore.present(name.get(0), name.get(1));
+      switch (name.get(0)) {
+        case ALERT ->
+            alerts.compute(
+                name.get(1),
+                (key, before) -> fact == null ? unended(key) : decode(fact, Episodes.class));
+        case TOLD -> {
+          heard.compute(name.get(1), (key, before) -> decode(fact, Deliveries.class));
+          String key = name.get(1).substring(name.get(1).indexOf(' ') + 1);
+          if (replicatedStore.present(ALERT, key) == null) {
+            unread.add(List.of(ALERT, key));
+          }
+        }
+        case CLOCK -> follow(fact, decode(fact, Time.class));
+        default -> Stream.ofNullable(fact).forEach(this::migrate);
+      }
+    }
+  }
+
+  /**
+   * Returns an alert that was dropped, if a node that did not know of that has told a receiver of
+   * it since. It must end again.
+   */
+  private @Nullable Episodes unended(String key) {
+    boolean isAwaited =
+        pauses.keySet().stream()
+            .flatMap(
+                name ->
+                    Stream.ofNullable(
+                        decode(replicatedStore.present(TOLD, name + " " + key), Deliveries.class)))
+            .anyMatch(
+                own ->
+                    own.told.values().stream()
+                        .anyMatch(NotificationScheduler.Delivered::awaitsEnd));
+    Row removal = isAwaited ? replicatedStore.fact(ALERT, key) : null;
+    return removal == null || removal.text().details().equals("{}")
+        ? null
+        : decode(removal, Episodes.class);
+  }
+
+  private static <T> @Nullable T decode(@Nullable Row fact, Class<T> type) {
+    try {
+      return fact == null ? null : Json.decode(fact.text().details().getBytes(UTF_8), type);
+    } catch (IllegalArgumentException e) {
+      LOG.warn("ignoring an unreadable fact about the alerts: {}", e.getMessage());
+      return null;
+    }
+  }
+
+  private void follow(@Nullable Row fact, @Nullable Time time) {
+    if (fact == null || time == null) {
+      return;
+    } else if (replicatedStore.millisBeforeStart(fact) < 0
+        && replicatedStore.clock() - fact.clock() < FRESH_MICROS) {
+      long ageMillis = (replicatedStore.clock() - fact.clock()) / 1_000;
+      clock.follow(time.clockMillis + ageMillis, replicatedStore.loop().nowNanos());
+    } else {
+      clock.resume(
+          time.clockMillis,
+          replicatedStore.epochMillis() - time.epochMillis,
+          replicatedStore.loop().nowNanos());
+    }
+    pauses = time.pauses;
+  }
+
+  /** Fixes the time before the first step. Other nodes may have outvoted the wall clock by then. */
+  void settleClock(long nowNanos) {
+    if (!clock.isInherited()) {
+      Row fact = replicatedStore.present(CLOCK, "");
+      follow(fact, decode(fact, Time.class));
+      clock.follow(clock.millis(nowNanos), nowNanos);
+    }
+  }
+
+  /** Splits a table into facts of the lowest generation, so that it replaces nothing newer. */
+  private void migrate(Row fact) {
+    OldTable old = decode(fact, OldTable.class);
+
+    if (old != null) {
+      BiConsumer<List<String>, Object> write =
+          (name, value) -> {
+            replicatedStore.write(text(name.get(0), name.get(1), value), 0, fact.clock());
+            unread.add(name);
+          };
+      write.accept(List.of(CLOCK, ""), new Time(old.clockMillis, old.epochMillis, Map.of()));
+      byKey(old.copy.rows)
+          .forEach(
+              (key, own) -> {
+                write.accept(List.of(ALERT, key), own);
+                old.copy.told.forEach(
+                    (name, state) ->
+                        write.accept(List.of(TOLD, name + " " + key), heardOf(own, state)));
+              });
+    }
+    replicatedStore.remove(TABLE, fact.text().subject(), "");
+  }
+
+  private static Map<String, Episodes> byKey(List<AlertTable.SavedAlert> rows) {
+    Map<String, Episodes> byKey = new LinkedHashMap<>();
+    rows.forEach(
+        row ->
+            byKey
+                .computeIfAbsent(row.alert().key(), first -> new Episodes(new ArrayList<>(1)))
+                .rows
+                .add(row));
+    return byKey;
+  }
+
+  private static Deliveries heardOf(Episodes episodes, NotificationScheduler.State state) {
+    Map<Long, NotificationScheduler.Delivered> told = new HashMap<>();
+    episodes.rows.forEach(
+        row -> told.computeIfAbsent(NotificationScheduler.episode(row.alert()), state.told()::get));
+    return new Deliveries(Map.copyOf(told));
+  }
+
+  /** Returns the hidden, open and closed alerts. */
+  List<AlertTable.SavedAlert> rows() {
+    return alerts.values().stream()
+        .flatMap(own -> own.rows.stream())
+        .map(row -> isClosedElsewhere(row.alert()) ? row.outdated() : row)
+        .toList();
+  }
+
+  /** Whether one node has repeated an alert to a receiver, while another has told of its end. */
+  private boolean isClosedElsewhere(Alert alert) {
+    boolean isRepeated = false;
+    boolean isClosed = false;
+    for (String receiver : pauses.keySet()) {
+      String name = receiver + " " + alert.key();
+      Deliveries own = heard.get(name);
+      NotificationScheduler.Delivered told =
+          own == null ? null : own.told.get(NotificationScheduler.episode(alert));
+      isRepeated |= told != null && told.news() == NotificationScheduler.Update.REPEATED;
+      isClosed |=
+          told == null
+              ? replicatedStore.fact(TOLD, name) != null
+              : told.news() == NotificationScheduler.Update.CLOSED;
+    }
+    return alert.isOpen() && isRepeated && isClosed;
+  }
+
+  /** Returns what each receiver has heard, by its name. */
+  Map<String, NotificationScheduler.State> told() {
+    Map<String, NotificationScheduler.State> states = new HashMap<>();
+    pauses.forEach(
+        (name, it) ->
+            states.put(
+                name,
+                new NotificationScheduler.State(
+                    new HashMap<>(), it.notBeforeMillis(), it.acceptedAtMillis())));
+    heard.forEach(
+        (name, own) -> {
+          String[] parts = name.split(" ", 2);
+          Map<Long, NotificationScheduler.Delivered> told =
+              states
+                  .computeIfAbsent(
+                      parts[0], first -> new NotificationScheduler.State(new HashMap<>(), 0, 0))
+                  .told();
+          List<Long> episodes =
+              alerts.getOrDefault(parts[parts.length - 1], new Episodes(List.of())).rows.stream()
+                  .map(AlertTable.SavedAlert::alert)
+                  .filter(alert -> alert.openedAtMillis() != 0)
+                  .map(NotificationScheduler::episode)
+                  .toList();
+          // Each side of a partition opens its own episode, but a receiver knows only the key.
+          own.told.forEach(
+              (episode, last) ->
+                  told.put(
+                      last.isOpen() && !episodes.isEmpty() && !episodes.contains(episode)
+                          ? episodes.get(episodes.size() - 1)
+                          : episode,
+                      last));
+        });
+    return states;
+  }
+
+  /** Returns the failed runs for one step of the table. */
+  List<ClientRecord> failedRuns() {
+    Set<Row> before = seenOnce;
+    seenTwice.addAll(before);
+    List<Row> newestFirst =
+        replicatedStore.facts(JobStore.UNALERTED).stream()
+            .filter(fact -> !fact.isRemoval() && !before.contains(fact))
+            .sorted(Comparator.comparingLong(Row::clock).reversed())
+            .toList();
+    seenOnce =
+        FairShares.keep(
+                newestFirst, it -> ClientIds.tenant(it.text().subject()), FAILED_RUNS_PER_STEP)
+            .stream()
+            .sorted(Comparator.comparingLong(Row::clock))
+            .collect(Collectors.toCollection(LinkedHashSet::new));
+    return Stream.concat(before.stream(), seenOnce.stream())
+        .flatMap(fact -> Stream.ofNullable(JobStore.decode(fact)))
+        .toList();
+  }
+
+  /**
+   * Writes what has changed, and returns whether anything has. It can take long.
+   *
+   * @param isWhole whether this node sees the whole cluster, so that its time counts
+   */
+  boolean save(List<AlertTable.SavedAlert> rows, AlertSender.Progress progress, boolean isWhole) {
+    Map<String, Episodes> next = byKey(rows);
+    Map<String, Deliveries> nextHeard = new HashMap<>();
+    Map<String, NotificationScheduler.State> nextPauses = new HashMap<>();
+    progress
+        .state()
+        .forEach(
+            (name, state) -> {
+              nextPauses.put(
+                  name,
+                  new NotificationScheduler.State(
+                      Map.of(), state.notBeforeMillis(), state.acceptedAtMillis()));
+              next.forEach((key, own) -> nextHeard.put(name + " " + key, heardOf(own, state)));
+            });
+    nextHeard.values().removeIf(own -> own.told.isEmpty());
+    Map<String, Long> news = new HashMap<>();
+    Map<String, Long> spoken = new HashMap<>();
+    long nowMillis = clock.millis(replicatedStore.loop().nowNanos());
+    next.forEach(
+        (key, own) -> {
+          if (isCertain(own) && !isCertain(alerts.get(key))) {
+            news.put(key, nowMillis);
+          }
+        });
+    for (var notice : progress.mentioned().entrySet()) {
+      String name = String.join(" ", notice.getKey());
+      if (!Objects.equals(nextHeard.get(name), heard.get(name))) {
+        // This node may have stood still since it spoke, while another one spoke again.
+        long sent = Math.min(nowMillis, notice.getValue());
+        spoken.put(name, sent);
+        news.merge(notice.getKey().get(1), sent, Math::max);
+      }
+    }
+    // In this order, no other node finds an alert gone while a receiver seems to await its end.
+    boolean hasChanged =
+        write(TOLD, heard, nextHeard, spoken) + write(ALERT, alerts, next, news) > 0;
+    if (hasChanged || !nextPauses.equals(pauses)) {
+      pauses = nextPauses;
+      write(
+          text(CLOCK, "", new Time(nowMillis, replicatedStore.epochMillis(), pauses)),
+          isWhole ? replicatedStore.clock() : null);
+    }
+    seenTwice.stream()
+        .filter(run -> !hasUnread())
+        .forEach(
+            run ->
+                replicatedStore.write(
+                    text(JobStore.UNALERTED, run.text().subject(), null),
+                    run.generation(),
+                    run.clock()));
+    seenTwice.clear();
+    return hasChanged;
+  }
+
+  private static boolean isCertain(@Nullable Episodes own) {
+    return own != null
+        && own.rows.stream().anyMatch(row -> row.alert().isOpen() && row.isCertain());
+  }
+
+  private <T> int write(
+      String kind, Map<String, T> saved, Map<String, T> next, Map<String, Long> news) {
+    List<String> changed =
+        Stream.concat(
+                next.keySet().stream(), saved.keySet().stream().filter(it -> !next.containsKey(it)))
+            .filter(
+                it ->
+                    news.containsKey(it)
+                        || (!Objects.equals(saved.get(it), next.get(it))
+                            && !unread.contains(List.of(kind, it))))
+            .toList();
+    for (String subject : changed) {
+      T value = next.get(subject);
+      T before = value == null ? saved.remove(subject) : saved.put(subject, value);
+      write(
+          value == null ? removal(kind, subject, before) : text(kind, subject, value),
+          news.get(subject));
+    }
+    return changed.size();
+  }
+
+  /**
+   * News gets its time as the generation, and beats what this node had read by then. The time of
+   * the alerts does not jump when a node starts with a wrong clock, as the logical clock does.
+   */
+  private void write(Row.Text text, @Nullable Long news) {
+    Row before = replicatedStore.fact(text.kind(), text.subject());
+    long generation = before == null ? 0 : before.generation() + (before.isRemoval() ? 1 : 0);
+    if (news != null) {
+      generation =
+          unread.contains(List.of(text.kind(), text.subject())) ? news : Math.max(news, generation);
+    }
+    replicatedStore.write(text, generation, replicatedStore.clock());
+  }
+
+  /** The removal of an alert keeps its last closed episode, for {@link #unended}. */
+  private static Row.Text removal(String kind, String subject, @Nullable Object last) {
+    List<AlertTable.SavedAlert> closed =
+        last instanceof Episodes own
+            ? own.rows.stream()
+                .filter(row -> row.alert().openedAtMillis() != 0)
+                .reduce((a, b) -> b)
+                .map(AlertTable.SavedAlert::ended)
+                .stream()
+                .toList()
+            : List.of();
+    return new Row.Text(
+        kind,
+        subject,
+        Row.REMOVED,
+        closed.isEmpty() ? "{}" : text(kind, subject, new Episodes(closed)).details());
+  }
+
+  private static Row.Text text(String kind, String subject, @Nullable Object value) {
+    return value == null
+        ? new Row.Text(kind, subject, Row.REMOVED, "{}")
+        : new Row.Text(kind, subject, "", new String(Json.encode(value), UTF_8));
+  }
+
+  /** Adds the alerts that one step has opened or closed to the history. */
+  void record(
+      List<AlertTable.SavedAlert> before, List<AlertTable.SavedAlert> after, long toEpochMillis) {
+    Set<List<Object>> known = before.stream().map(AlertStore::stage).collect(Collectors.toSet());
+    for (AlertTable.SavedAlert row : after) {
+      Alert alert = row.alert();
+      if (alert.openedAtMillis() == 0 || known.contains(stage(row))) {
+        continue;
+      }
+      long sinceMillis = row.beganAtMillis() + toEpochMillis;
+      JsonObject details =
+          JsonObject.of(
+                  "key", alert.key(), "alertKind", alert.kind().name(), "count", alert.count())
+              .put("episode", NotificationRows.episodeOf(alert))
+              .put(
+                  "reason",
+                  alert.reason()
+                      + alert.members().stream()
+                          // Readers of a cause of blind time need not have a right to these ids.
+                          .filter(one -> alert.kind() != Alert.Kind.BLIND)
+                          .map(one -> "; " + one.id() + ": " + one.reason())
+                          .collect(Collectors.joining()))
+              .put("since", sinceMillis);
+      long atMillis = sinceMillis;
+      if (!alert.isOpen()) {
+        details.put("ending", alert.ending().name());
+        // An alert closes some time after its subject has recovered.
+        atMillis = toEpochMillis + row.recoveredAtMillis();
+        Incident incident = row.incident();
+        if (incident != null) {
+          details
+              .put("downMs", incident.downMillis())
+              .put("outages", incident.outages())
+              .put("unknownMs", incident.unknownMillis());
+        }
+      }
+      String state = alert.isOpen() ? "open" : "closed";
+      replicatedStore.append(
+          ReplicationLane.HISTORY,
+          new Row.Text("alert", alert.subject(), state, details.encode()),
+          atMillis);
+    }
+  }
+
+  private static List<Object> stage(AlertTable.SavedAlert row) {
+    return List.of(row.alert().key(), row.alert().openedAtMillis(), row.alert().isOpen());
+  }
+}

@@ -1,3 +1,0 @@
-/** Surveys the cluster for alerts, and delivers their messages. */
-@org.jspecify.annotations.NullMarked
-package io.phial.node.alerts;

@@ -1,3 +1,0 @@
-/** The node's SQLite database and its tables. No other package uses SQL. */
-@org.jspecify.annotations.NullMarked
-package io.phial.node.disk;

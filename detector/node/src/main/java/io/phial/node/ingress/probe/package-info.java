@@ -1,3 +1,0 @@
-/** Probes targets that do not send beats. */
-@org.jspecify.annotations.NullMarked
-package io.phial.node.ingress.probe;

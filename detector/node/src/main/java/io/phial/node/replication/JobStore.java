@@ -1,0 +1,288 @@
+package io.phial.node.replication;
+
+import static io.phial.common.Nanos.MILLI;
+
+import io.phial.Verdict;
+import io.phial.core.PayloadText;
+import io.phial.core.owner.JobReport;
+import io.phial.core.placement.Slots;
+import io.phial.core.record.ClientRecord;
+import io.phial.core.record.ClientRecordCodec;
+import io.phial.core.record.MalformedRecordException;
+import io.phial.core.replication.Row;
+import io.phial.core.report.Report.Run.Step;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps each job as a few facts, and its runs as history. Thread-safe, but one thread at a time
+ * must save and take any one job.
+ *
+ * <ul>
+ *   <li>The fact {@code job} is its record. Only a report moves its clock to the present. So the
+ *       latest run beats any verdict that another node has drawn from an earlier one, and "has not
+ *       run yet" beats nothing. Its generation counts how often it was retired.
+ *   <li>The fact {@code failure} lasts until a node that knows of it gets a success. So if the
+ *       order of two runs is unknown, the failure wins.
+ *   <li>The fact {@code unalerted} lasts from a failed run until an alert has it, even if the next
+ *       run succeeds.
+ * </ul>
+ */
+public final class JobStore {
+  /** The kind of the history's rows about runs. */
+  public static final String RUN = "run";
+
+  /** The kind of the facts about failed runs that no alert has yet. */
+  public static final String UNALERTED = "unalerted";
+
+  /** The kind of a job's record. */
+  public static final String JOB = "job";
+
+  /** The kind of a job's failure. */
+  public static final String FAILURE = "failure";
+
+  /** Two records of the same report differ by rounding. */
+  private static final long ROUNDING_MILLIS = 1_000;
+
+  /** How far a DEAD moves the clock. It must beat what other nodes have drawn from the same run. */
+  private static final long DEAD_STEP_MICROS = 1_000;
+
+  /** What the facts say about a job whose owner is up to date with them. */
+  @SuppressWarnings("ArrayRecordComponent") // It is compared only by isLike.
+  private record Known(byte[] withoutTimes, long lastSeenMillis) {
+    static Known of(ClientRecord record) {
+      var bare = new ClientRecord(record.spec(), "", record.verdict(), 0, new byte[0]);
+      return new Known(
+          ClientRecordCodec.encode(bare.withLast(record.last())), record.lastSeenEpochMillis());
+    }
+
+    boolean isLike(Known other) {
+      return Arrays.equals(withoutTimes, other.withoutTimes)
+          && Math.abs(lastSeenMillis - other.lastSeenMillis) < ROUNDING_MILLIS;
+    }
+  }
+
+  private final ReplicatedStore replicatedStore;
+  private final Map<String, Known> known = new ConcurrentHashMap<>();
+
+  /** The jobs that were known, until another node changed them. */
+  private final Set<String> outdated = ConcurrentHashMap.newKeySet();
+
+  private final long retentionMillis;
+
+  /**
+   * Creates the facts.
+   *
+   * @param retentionNanos for how long a retired job stays listed
+   * @param onChange gets the jobs that other nodes have changed; their owner must take them again
+   */
+  public JobStore(
+      ReplicatedStore replicatedStore, long retentionNanos, Consumer<List<String>> onChange) {
+    this.replicatedStore = replicatedStore;
+    this.retentionMillis = retentionNanos / MILLI;
+    replicatedStore.listen(
+        rows -> {
+          List<String> ids =
+              rows.stream()
+                  .filter(JobStore::isAboutJob)
+                  .filter(row -> !replicatedStore.isOwn(row))
+                  .map(row -> row.text().subject())
+                  .distinct()
+                  .toList();
+          if (!ids.isEmpty()) {
+            ids.stream().filter(known::containsKey).forEach(outdated::add);
+            ids.forEach(known::remove);
+            onChange.accept(ids);
+          }
+        });
+  }
+
+  /** Returns whether a row is one of the facts that make up a job. */
+  public static boolean isAboutJob(Row row) {
+    return row.text().kind().equals(JOB) || row.text().kind().equals(FAILURE);
+  }
+
+  /** Returns the jobs in some slots, unless they were retired longer ago than they stay listed. */
+  public List<String> idsIn(BitSet slots) {
+    long bornMillisMin = replicatedStore.runningMillis() - retentionMillis;
+    return replicatedStore.facts(JOB).stream()
+        .filter(job -> !job.isRemoval() || job.bornMillis() > bornMillisMin)
+        .map(job -> job.text().subject())
+        .filter(id -> slots.get(Slots.slotOf(id)))
+        .sorted()
+        .toList();
+  }
+
+  /** Returns whether an id is that of a job that is not retired. */
+  public boolean contains(String id) {
+    return replicatedStore.present(JOB, id) != null;
+  }
+
+  /** Returns why there is no room for a job, or null. One that is listed has room. */
+  public @Nullable String refusal(String id) {
+    return contains(id) ? null : replicatedStore.account().refusal(id);
+  }
+
+  /** Returns a job's record for its owner, or null if it has none or was retired long ago. */
+  public @Nullable ClientRecord take(String id) {
+    outdated.remove(id);
+    known.remove(id);
+    Row job = replicatedStore.fact(JOB, id);
+    Row failure = replicatedStore.present(FAILURE, id);
+    if (job == null
+        || (job.isRemoval()
+            && replicatedStore.runningMillis() - job.bornMillis() > retentionMillis)) {
+      return null;
+    }
+    ClientRecord record = decode(job);
+    ClientRecord failed = failure == null ? null : decode(failure);
+    if (record != null && failed != null && !record.isOver()) {
+      record =
+          record
+              .with(Verdict.DEAD, failed.last(), record.statedEpochMillis())
+              .withLog(failed.log());
+    }
+    if (record != null && !job.isRemoval()) {
+      known.put(id, Known.of(record));
+    }
+    return record;
+  }
+
+  /**
+   * Saves a job, and returns the rows that must be kept before its reports are acknowledged.
+   *
+   * @param reports those since its last save
+   */
+  public List<Row> save(ClientRecord whole, List<JobReport> reports) {
+    String id = whole.spec().id();
+    // The history has the log too. The fact has it only for the alert of the next owner.
+    ClientRecord record =
+        replicatedStore.account().hasPlenty(id) ? whole : whole.withLog(ClientRecord.NO_LOG);
+    Row before = replicatedStore.fact(JOB, id);
+    boolean isListed = before != null && !before.isRemoval();
+    boolean isRetired = record.verdict() == Verdict.LEFT;
+    Known now = Known.of(record);
+    Known last = known.get(id);
+    // An owner that has yet to take a change of another node has only its reports to add.
+    boolean isDeclared =
+        record.verdict() == Verdict.UNKNOWN || (last == null && !outdated.contains(id));
+    boolean isNews =
+        isRetired
+            ? isListed || before == null
+            : isListed ? last != null && !now.isLike(last) : isDeclared;
+    if (reports.isEmpty() && !isNews) {
+      return Stream.of(replicatedStore.fact(FAILURE, id), before)
+          .flatMap(Stream::ofNullable)
+          .toList();
+    }
+    String details = JsonObject.of("record", ClientRecordCodec.encode(record)).encode();
+    long step = record.verdict() == Verdict.DEAD ? DEAD_STEP_MICROS : 1;
+    long nextClock = before == null || !isListed ? 0 : before.clock() + step;
+    // A report that has waited out a partition must not beat the runs that another node has taken.
+    long clock =
+        reports.isEmpty()
+            ? nextClock
+            : Math.max(
+                last == null && before != null && !replicatedStore.isOwn(before) ? 0 : nextClock,
+                clockOfReport(record));
+    List<Row> rows = new ArrayList<>();
+    JobReport end = reports.stream().filter(JobReport::isEnd).reduce((a, b) -> b).orElse(null);
+    boolean isLatest = end != null && clock >= nextClock - step;
+    if (end != null && end.step() == Step.FAILURE && !isRetired) {
+      rows.add(writeFailure(record, "", details));
+    } else if (isLatest
+        && replicatedStore.isRejoining()
+        && !replicatedStore.mayHaveBeenReplaced()) {
+      // The nodes have met again, so this success follows any failure that is still on its way.
+      rows.add(writeFailure(record, Row.REMOVED, "{}"));
+    } else if (isLatest || isRetired || !isListed) {
+      rows.addAll(replicatedStore.remove(FAILURE, id, ""));
+    }
+    if (isRetired) {
+      replicatedStore.remove(UNALERTED, id, "");
+    } else if (reports.stream().anyMatch(run -> run.step() == Step.FAILURE)) {
+      rows.add(replicatedStore.declare(new Row.Text(UNALERTED, id, "", details)));
+    }
+    long generation = before == null ? 0 : before.generation() + (isListed ? 0 : 1);
+    String state = isRetired ? Row.REMOVED : record.verdict().name();
+    rows.add(replicatedStore.write(new Row.Text(JOB, id, state, details), generation, clock));
+    // After a start, the owner may still lack a failure that another node has.
+    if (isRetired) {
+      known.remove(id);
+    } else if (last != null || !isListed || end != null) {
+      known.put(id, now);
+    }
+    reports.stream().filter(JobReport::isEnd).forEach(run -> rows.add(append(id, run)));
+    return rows;
+  }
+
+  /**
+   * The report's time is the generation, so a success that ends its repeat ends a late copy too.
+   */
+  private Row writeFailure(ClientRecord record, String state, String details) {
+    Row before = replicatedStore.fact(FAILURE, record.spec().id());
+    long generation = Math.max(clockOfReport(record), before == null ? 0 : before.generation() + 1);
+    return replicatedStore.write(
+        new Row.Text(FAILURE, record.spec().id(), state, details),
+        generation,
+        replicatedStore.clock());
+  }
+
+  private long clockOfReport(ClientRecord record) {
+    long statedMillis = record.statedEpochMillis();
+    return replicatedStore.clock()
+        - (statedMillis == 0
+            ? 0
+            : 1_000 * Math.max(0, replicatedStore.epochMillis() - statedMillis));
+  }
+
+  /** Forgets a job that a full node has dropped. */
+  public void remove(String id) {
+    known.remove(id);
+    replicatedStore.remove(FAILURE, id, "");
+    replicatedStore.remove(JOB, id, "");
+  }
+
+  private Row append(String id, JobReport run) {
+    JsonObject details = new JsonObject();
+    if (run.durationNanos() >= 0) {
+      details.put("durationMs", run.durationNanos() / MILLI);
+    }
+    if (run.exitCode() != 0 || run.step() == Step.SUCCESS) {
+      details.put("exitCode", run.exitCode());
+    }
+    if (!run.reason().isEmpty()) {
+      details.put("reason", run.reason());
+    }
+    if (run.log().length > 0) {
+      details.put("log", PayloadText.readable(run.log()));
+    }
+    String state = run.step() == Step.SUCCESS ? "succeeded" : "failed";
+    return replicatedStore.append(new Row.Text(RUN, id, state, details.encode(), run.caller()));
+  }
+
+  /** Returns the record in a fact, or null if it has none. */
+  public static @Nullable ClientRecord decode(Row row) {
+    if (row.isRemoval() && row.text().details().equals("{}")) {
+      return null;
+    }
+    return RowDetails.read(
+        row,
+        details -> {
+          try {
+            return ClientRecordCodec.decode(details.getBinary("record"));
+          } catch (MalformedRecordException e) {
+            throw new IllegalArgumentException(e);
+          }
+        });
+  }
+}

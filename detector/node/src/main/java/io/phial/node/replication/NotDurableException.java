@@ -1,0 +1,11 @@
+package io.phial.node.replication;
+
+/** Too few disks have a change, so it may or may not take effect. The message is for the caller. */
+public final class NotDurableException extends RuntimeException {
+  private static final long serialVersionUID = 1;
+
+  /** Takes a sentence for the caller. */
+  public NotDurableException(String message) {
+    super(message, null, false, false);
+  }
+}

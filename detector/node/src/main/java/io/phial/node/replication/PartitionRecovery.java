@@ -1,0 +1,85 @@
+package io.phial.node.replication;
+
+import static io.phial.common.Nanos.SECOND;
+
+import io.phial.node.eventloop.Loop;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows the nodes that were apart from this one, until it has their rows. Gossip and the view
+ * heal sooner than that, so they cannot tell when answers are complete again.
+ */
+final class PartitionRecovery {
+
+  /** After such a pause between two ticks, other nodes may have taken this one's clients. */
+  private static final long STALL_NANOS = 3 * SECOND;
+
+  /** A store that stays away, or a long history, is not waited for. */
+  static final int TICKS_MAX = 15;
+
+  private static final class Reunion {
+    /** When the node came back; 0 while it is away. */
+    long clock;
+
+    int ticksLeft = TICKS_MAX;
+  }
+
+  private final String selfId;
+  private final Peers peers;
+  private final Loop loop;
+  private final Map<String, Reunion> apart = new ConcurrentHashMap<>();
+  private volatile @Nullable Long tickNanos;
+  private volatile boolean wasOutvoted;
+
+  PartitionRecovery(String selfId, Peers peers, Loop loop) {
+    this.selfId = selfId;
+    this.peers = peers;
+    this.loop = loop;
+  }
+
+  /** Call once a second on the loop. The function says up to when this node has another's rows. */
+  void onTick(
+      Set<String> remembered,
+      boolean hasMajority,
+      long clock,
+      ToLongFunction<String> completeClock) {
+    List<String> reached = peers.ids();
+    wasOutvoted = hasStalled() || !hasMajority || mayHaveBeenReplaced();
+    apart.keySet().retainAll(remembered);
+    remembered.stream()
+        .filter(id -> !id.equals(selfId) && (hasStalled() || !reached.contains(id)))
+        .forEach(id -> apart.put(id, new Reunion()));
+    tickNanos = loop.nowNanos();
+    for (String id : reached) {
+      Reunion reunion = apart.get(id);
+      if (reunion != null) {
+        reunion.clock = reunion.clock == 0 ? clock : reunion.clock;
+        if (completeClock.applyAsLong(id) > reunion.clock || --reunion.ticksLeft == 0) {
+          apart.remove(id);
+        }
+      }
+    }
+  }
+
+  private boolean hasStalled() {
+    Long lastNanos = tickNanos;
+    return lastNanos != null && loop.nowNanos() - lastNanos > STALL_NANOS;
+  }
+
+  /** Thread-safe. */
+  boolean isAnyOpen() {
+    return hasStalled()
+        ? !peers.ids().isEmpty()
+        : !apart.isEmpty() && peers.ids().stream().anyMatch(apart::containsKey);
+  }
+
+  /** Whether a reunion is open, and the others may have judged this node's clients. Thread-safe. */
+  boolean mayHaveBeenReplaced() {
+    return (wasOutvoted || hasStalled()) && isAnyOpen();
+  }
+}

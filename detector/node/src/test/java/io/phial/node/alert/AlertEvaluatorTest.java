@@ -1,0 +1,489 @@
+package io.phial.node.alert;
+
+import static io.phial.common.Nanos.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.Verdict;
+import io.phial.core.alert.Alert;
+import io.phial.core.alert.AlertTable;
+import io.phial.core.alert.FailureCounts;
+import io.phial.core.alert.HealthSurvey;
+import io.phial.core.alert.ScanResult;
+import io.phial.core.blind.BlindCause;
+import io.phial.core.blind.ProlongedBlindness;
+import io.phial.core.health.ExpectedSet;
+import io.phial.core.health.Health;
+import io.phial.core.owner.JobReport;
+import io.phial.core.record.ClientRecord;
+import io.phial.core.report.Report;
+import io.phial.core.spec.ClientSpec;
+import io.phial.node.config.ConfigException;
+import io.phial.node.config.ConfigLoader;
+import io.phial.node.outbound.ReceiverClient;
+import io.phial.node.replication.JobStore;
+import io.phial.node.replication.MemoriesFixture;
+import io.phial.node.replication.ReplicatedStore;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs the evaluators of a few nodes in virtual time. */
+class AlertEvaluatorTest {
+  private static final long DAY_MILLIS = 86_400_000;
+
+  private final MemoriesFixture memories = new MemoriesFixture();
+  private final Map<String, Node> nodes = new TreeMap<>();
+  private final Map<String, Health> clients = new HashMap<>();
+  private final List<String> chat = new ArrayList<>();
+  private final List<String> pager = new ArrayList<>();
+  private List<HealthSurvey.Group> groups = List.of();
+  private long events;
+  private boolean areSlotsMoving;
+
+  private final class Node implements AlertEvaluator.Port {
+    final String id;
+    final AlertEvaluator evaluator;
+    final MemoriesFixture.Node process;
+    List<ProlongedBlindness> blindness = List.of();
+
+    /** If set, the receivers answer when it completes. */
+    Promise<Void> answer;
+
+    boolean losesAnswers;
+
+    Map<String, Health> clients = AlertEvaluatorTest.this.clients;
+
+    Node(String id, long aheadMillis) throws ConfigException {
+      this.id = id;
+      process = memories.node(id);
+      process.aheadMillis = aheadMillis;
+      var settings =
+          Map.of(
+              "PHIAL_ALERTS_RECEIVERS",
+              "chat http://chat/ format=text, pager http://pager/ format=alertmanager");
+      var delivery =
+          new AlertSender(
+              ConfigLoader.load(null, settings, Map.of()).config(),
+              (receiver, body) -> {
+                body.lines()
+                    .filter(line -> !line.startsWith("http"))
+                    .forEach((receiver.name().equals("chat") ? chat : pager)::add);
+                return (answer == null ? Future.succeededFuture() : answer.future())
+                    .map(new ReceiverClient.Answer(200, "", 0));
+              },
+              () -> "http://page",
+              new SimpleMeterRegistry());
+      evaluator =
+          new AlertEvaluator(id, 300_000, false, delivery, process.start().replicatedStore, this);
+      evaluator.load();
+      evaluator.start();
+      nodes.put(id, this);
+    }
+
+    @Override
+    public List<String> peers() {
+      return process.ids();
+    }
+
+    @Override
+    public long eventCount() {
+      return events;
+    }
+
+    @Override
+    public boolean isBlind() {
+      return !blindness.isEmpty();
+    }
+
+    @Override
+    public Future<HealthSurvey> ask(HealthSurvey.Question question) {
+      peers().stream()
+          .map(nodes::get)
+          .filter(it -> it.losesAnswers)
+          .forEach(it -> it.answer(question));
+      List<String> silent =
+          peers().stream()
+              .filter(
+                  peer ->
+                      !process.isOnBus
+                          || !nodes.get(peer).process.isOnBus
+                          || nodes.get(peer).losesAnswers)
+              .toList();
+      List<HealthSurvey.Answer> answers =
+          nodes.values().stream()
+              .filter(
+                  node -> node == this || (peers().contains(node.id) && !silent.contains(node.id)))
+              .map(node -> node.answer(question))
+              .toList();
+      return Future.succeededFuture(
+          new HealthSurvey(
+              id,
+              answers,
+              silent,
+              groups,
+              List.of(),
+              ExpectedSet.NOTHING,
+              any -> false,
+              process.isCutOff
+                  ? HealthSurvey.Coverage.MINORITY
+                  : silent.isEmpty() && !areSlotsMoving
+                      ? HealthSurvey.Coverage.WHOLE
+                      : HealthSurvey.Coverage.PARTIAL,
+              HealthSurvey.MachineWatch.NONE));
+    }
+
+    private HealthSurvey.Answer answer(HealthSurvey.Question question) {
+      evaluator.onQuestion(question);
+      FailureCounts tally = new FailureCounts(16);
+      clients.forEach(
+          (client, health) -> {
+            if (health.isFailing()) {
+              tally.add(client, "", true);
+            }
+          });
+      var found = new ScanResult(tally.counts(), clients, Map.of(), Map.of(), blindness);
+      return new HealthSurvey.Answer(id, 0, 0, found, List.of(), List.of());
+    }
+
+    @Override
+    public void wake(String node) {
+      nodes.get(node).evaluator.onWake();
+    }
+
+    @Override
+    public Predicate<Alert> muted(List<AlertTable.SavedAlert> rows) {
+      return any -> false;
+    }
+
+    @Override
+    public <T> Future<T> compute(Callable<T> work) {
+      try {
+        return Future.succeededFuture(work.call());
+      } catch (Exception e) {
+        throw new AssertionError(e);
+      }
+    }
+  }
+
+  private void set(String id, Health health) {
+    clients.put(id, health);
+    events++;
+  }
+
+  /** Returns the beginnings of the lines that the chat gets in this time. */
+  private List<String> pass(int duration) {
+    chat.clear();
+    pager.clear();
+    for (int i = 0; i < duration; i++) {
+      memories.pass(1_000);
+      nodes.values().stream()
+          .filter(node -> !node.process.isFrozen)
+          .forEach(node -> memories.await(node.evaluator.turn()));
+    }
+    return chat.stream().map(line -> line.replaceFirst("^([^:]*:[^:]*):.*", "$1")).toList();
+  }
+
+  @Test
+  void shouldTellItsOwnFailuresWhileOnlyItsAnswersAreLost() throws Exception {
+    new Node("n1", 0);
+    Node second = new Node("n2", 0);
+    pass(5);
+
+    second.losesAnswers = true;
+    second.clients = Map.of("worker", Health.DEAD);
+    events++;
+    assertThat(pass(55)).contains("ALERT: worker");
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {-30 * DAY_MILLIS, -3_000_000, 3_000_000, 30 * DAY_MILLIS})
+  void shouldNeitherDelayNorHastenAnythingWhenTheWallClockSteps(long stepMillis) throws Exception {
+    Node node = new Node("n1", 0);
+    set("stays", Health.DEAD);
+    set("recovers", Health.DEAD);
+    assertThat(pass(10)).hasSize(2);
+    set("recovers", Health.WELL);
+    pass(1);
+
+    node.process.aheadMillis = stepMillis;
+    set("next", Health.DEAD);
+    assertThat(pass(28)).containsExactly("ALERT: next");
+    assertThat(pass(35)).singleElement().asString().startsWith("RESOLVED after 10s");
+    assertThat(node.evaluator.toEpochMillis()).isEqualTo(stepMillis);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {-DAY_MILLIS, DAY_MILLIS})
+  void shouldGoOnWithTheSameTimeOnANodeWithAnotherClock(long aheadMillis) throws Exception {
+    new Node("n1", 0);
+    new Node("n2", aheadMillis);
+    set("first", Health.DEAD);
+    assertThat(pass(15)).containsExactly("ALERT: first");
+
+    nodes.remove("n1").process.kill();
+    set("next", Health.DEAD);
+    assertThat(pass(35)).containsExactly("ALERT: next");
+  }
+
+  @Test
+  void shouldNotSendOldNewsWhenItReturnsFromAPause() throws Exception {
+    Node first = new Node("n1", 0);
+    new Node("n2", 0);
+    set("pump", Health.DEAD);
+    pass(15);
+    set("pump", Health.WELL);
+    assertThat(pass(33)).isEmpty();
+
+    first.process.isFrozen = true;
+    set("pump", Health.DEAD);
+    assertThat(pass(60)).containsExactly("ALERT: pump");
+
+    // Its own shards are empty, and it needs a while to find the others on the bus.
+    first.process.isFrozen = false;
+    first.process.isOnBus = false;
+    clients.clear();
+    assertThat(pass(7)).isEmpty();
+    first.process.isFrozen = true;
+    set("pump", Health.DEAD);
+    assertThat(pass(8)).isEmpty();
+    first.process.isFrozen = false;
+    clients.clear();
+    assertThat(pass(7)).as("a second pause does not use up the wait").isEmpty();
+    first.process.isOnBus = true;
+    set("pump", Health.DEAD);
+    assertThat(pass(60)).isEmpty();
+  }
+
+  @Test
+  void shouldNotResolveAfterAPauseWhatItsStandInHasKeptOpen() throws Exception {
+    Node first = new Node("n1", 0);
+    new Node("n2", 0);
+    set("pump", Health.DEAD);
+    pass(15);
+    set("pump", Health.WELL);
+    while (first.evaluator.rows().get(0).alert().isOpen()) {
+      pass(1);
+    }
+
+    first.process.isFrozen = true;
+    areSlotsMoving = true;
+    set("pump", Health.DEAD);
+    pass(20);
+    first.process.isFrozen = false;
+    assertThat(pass(40)).noneMatch(line -> line.startsWith("RESOLVED"));
+  }
+
+  @Test
+  void shouldResolveAgainWhatItsStandInReopenedWhileItsOwnMessageWasUnsaved() throws Exception {
+    Node first = new Node("n1", 0);
+    Node second = new Node("n2", 0);
+    set("pump", Health.DEAD);
+    pass(15);
+    set("pump", Health.WELL);
+    first.answer = Promise.promise();
+    while (pass(1).isEmpty()) {
+      assertThat(second.evaluator.isEvaluating()).isFalse();
+    }
+    assertThat(chat.get(0)).startsWith("RESOLVED");
+
+    first.process.isFrozen = true;
+    set("pump", Health.DEAD);
+    assertThat(pass(60)).containsExactly("ALERT: pump");
+    first.answer.complete();
+    first.process.isFrozen = false;
+    set("pump", Health.WELL);
+    assertThat(pass(400)).singleElement().asString().startsWith("RESOLVED");
+  }
+
+  @Test
+  void shouldSendAlthoughALiveNodeNeverAnswers() throws Exception {
+    new Node("n1", 0).process.isOnBus = false;
+    new Node("n2", 0);
+    set("pump", Health.DEAD);
+    assertThat(pass(20)).containsExactly("ALERT: pump");
+  }
+
+  @Test
+  void shouldGoOnAfterARestartWithACorrectedClock() throws Exception {
+    new Node("n1", 3_000_000);
+    set("first", Health.DEAD);
+    pass(15);
+
+    new Node("n1", 0);
+    set("next", Health.DEAD);
+    assertThat(pass(35)).containsExactly("ALERT: next");
+  }
+
+  @Test
+  void shouldKeepTheAlertsWhenTheEvaluatingNodeReturnsFirstAndWithoutItsDisk() throws Exception {
+    new Node("n1", 0);
+    new Node("n2", 0);
+    set("pump", Health.DEAD);
+    assertThat(pass(15)).containsExactly("ALERT: pump");
+
+    nodes.remove("n2").process.kill();
+    memories.destroy("n1");
+    clients.clear();
+    Node first = new Node("n1", 0);
+    set("other", Health.DEAD);
+    pass(15);
+    new Node("n2", 0);
+    pass(30);
+    assertThat(first.evaluator.rows())
+        .extracting(row -> row.alert().subject())
+        .containsExactlyInAnyOrder("pump", "other");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"n1", "n2"})
+  void shouldTellOfBlindTimeAtOnceAlthoughAnIdleClusterRarelyAsks(String blind) throws Exception {
+    new Node("n1", 0);
+    new Node("n2", 0);
+    pass(65);
+
+    nodes.get(blind).blindness =
+        List.of(new ProlongedBlindness(BlindCause.BROKER_AWAY, 0, true, 45_000, 0, List.of()));
+    assertThat(pass(4)).containsExactly("ALERT: Phial broker-away");
+  }
+
+  @Test
+  void shouldTellBothReceiversOfAFurtherOverdueClient() throws Exception {
+    List<String> history = new ArrayList<>();
+    new Node("n1", 0)
+        .process.replicatedStore.listen(
+            rows ->
+                rows.stream()
+                    .filter(row -> row.text().kind().equals("alert"))
+                    .forEach(row -> history.add(row.text().details())));
+    Node blind = new Node("n2", 0);
+    pass(65);
+    List<ProlongedBlindness.Overdue> overdue = new ArrayList<>();
+    for (String id : List.of("shop/a", "shop/b", "shop/c")) {
+      overdue.add(new ProlongedBlindness.Overdue(id, 0));
+      blind.blindness =
+          List.of(new ProlongedBlindness(BlindCause.STALL, 9, true, 45_000, 0, overdue));
+      pass(12);
+      assertThat(String.join("", pager)).contains(id + ": is overdue");
+    }
+    assertThat(chat).contains("    overdue: shop/c, shop/b, shop/a and 6 more");
+    assertThat(history).singleElement().asString().contains("9 clients").doesNotContain("shop");
+  }
+
+  @Test
+  void shouldTellOfAFailedRunThoughItsRetrySucceededAndTheNodeCrashed() throws Exception {
+    ReplicatedStore replicatedStore = new Node("n1", 0).process.replicatedStore;
+    JobStore jobs = new JobStore(replicatedStore, SECOND, ids -> {});
+    for (var step : List.of(Report.Run.Step.FAILURE, Report.Run.Step.SUCCESS)) {
+      var job =
+          new ClientRecord(
+              ClientSpec.of("backup").asJob(),
+              "n1",
+              step == Report.Run.Step.FAILURE ? Verdict.DEAD : Verdict.ALIVE,
+              1,
+              new byte[0]);
+      memories.await(
+          replicatedStore.awaitDurable(
+              jobs.save(job, List.of(new JobReport(step, 1, 0, "", "", new byte[0]))),
+              ReplicatedStore.Quorum.TWO_OR_ONE));
+    }
+    set("backup", Health.WELL);
+    for (int seconds = 0; seconds <= 3; seconds++) {
+      assertThat(pass(seconds)).isEmpty();
+      new Node("n1", 0);
+    }
+    assertThat(pass(30)).containsExactly("ALERT: backup");
+    new Node("n1", 0);
+    assertThat(pass(400)).singleElement().asString().startsWith("RESOLVED");
+  }
+
+  @Test
+  void shouldKeepTwentyThousandAlertsWhenTheSendingNodeIsLost() throws Exception {
+    new Node("n1", 0);
+    Node second = new Node("n2", 0);
+    Node third = new Node("n3", 0);
+    groups =
+        IntStream.range(0, 20_000)
+            .mapToObj(i -> new HealthSurvey.Group("g" + i, "g" + i + "/", 1, 0, true, false, null))
+            .toList();
+    assertThat(pass(12)).isNotEmpty();
+    Set<AlertTable.SavedAlert> before = Set.copyOf(nodes.remove("n1").evaluator.rows());
+    assertThat(before).hasSize(20_000).allMatch(AlertTable.SavedAlert::isListed);
+    memories.destroy("n1");
+    memories.pass(30_000);
+    assertThat(pass(8)).as("nothing is told again").isEmpty();
+    assertThat(List.of(second, third))
+        .allMatch(it -> before.equals(Set.copyOf(it.evaluator.rows())));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"n1", "n2"})
+  void shouldCloseAgainWhatACutOffNodeHasRepeated(String id) throws Exception {
+    new Node("n1", 0);
+    new Node("n2", 0);
+    set("pump", Health.DEAD);
+    pass(15);
+    nodes.get(id).process.isCutOff = true;
+    set("pump", Health.WELL);
+    assertThat(pass(400)).singleElement().asString().startsWith("RESOLVED");
+    nodes.get(id).process.isCutOff = false;
+    assertThat(pass(30)).isEmpty();
+    assertThat(pager).last().asString().contains("had already closed");
+  }
+
+  @Test
+  void shouldCloseAgainAtThePagerAlthoughTheChatHeardLastFromTheMajority() throws Exception {
+    new Node("n1", 0);
+    MemoriesFixture.Node apart = new Node("n2", 0).process;
+    set("pump", Health.DEAD);
+    pass(15);
+    apart.isCutOff = true;
+    apart.isFrozen = true;
+    set("pump", Health.WELL);
+    pass(15);
+    set("valve", Health.DEAD);
+    assertThat(pass(25)).as("the chat's next message must wait").containsExactly("ALERT: valve");
+    assertThat(pager).last().asString().contains("pump", "\"closed\"");
+
+    apart.isFrozen = false;
+    pass(8);
+    assertThat(pager).last().asString().contains("pump").doesNotContain("\"closed\"");
+    apart.isFrozen = true;
+    assertThat(pass(20)).singleElement().asString().startsWith("RESOLVED");
+
+    apart.isFrozen = false;
+    apart.isCutOff = false;
+    pass(30);
+    assertThat(pager)
+        .filteredOn(it -> it.contains("pump"))
+        .last()
+        .asString()
+        .contains("\"closed\"");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"n1", "n2"})
+  void shouldTellAgainWhatOneSideOfAPartitionHasWronglyResolved(String id) throws Exception {
+    new Node("n1", 0);
+    new Node("n2", 0);
+    nodes.get(id).process.isCutOff = true;
+    nodes.get(id).clients = Map.of("pump", Health.DEAD);
+    set("pump", Health.DEAD);
+    pass(15);
+    set("pump", Health.WELL);
+    assertThat(pass(400)).singleElement().asString().startsWith("RESOLVED");
+    nodes.get(id).process.isCutOff = false;
+    assertThat(pass(50)).containsExactly("ALERT: pump");
+  }
+}

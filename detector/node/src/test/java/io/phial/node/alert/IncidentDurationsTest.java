@@ -1,0 +1,45 @@
+package io.phial.node.alert;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.alert.Alert;
+import io.phial.core.alert.AlertTable.SavedAlert;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class IncidentDurationsTest {
+  private static final long OPENED_MILLIS = 10_000;
+
+  private final List<Long> measuredAt = new ArrayList<>();
+  private final IncidentDurations meter =
+      new IncidentDurations(
+          (alert, foundMillis, nowMillis) -> {
+            measuredAt.add(nowMillis);
+            return Future.succeededFuture(Optional.empty());
+          });
+
+  private void step(long nowMillis, long steadyAtMillis) {
+    Alert alert = Alert.of("client:a", Alert.Kind.CLIENT, "a", 1, "why", OPENED_MILLIS, 0);
+    var row =
+        new SavedAlert(
+            alert, List.of(), 0, steadyAtMillis, 0, false, 1, 0, false, 0, false, false, null);
+    meter.measure(List.of(row), nowMillis, 0);
+  }
+
+  @Test
+  void shouldMeasureAnAlertOnceWhenItOpens() {
+    step(OPENED_MILLIS, 0);
+    step(20_000, 0);
+    assertThat(measuredAt).containsExactly(OPENED_MILLIS);
+  }
+
+  @Test
+  void shouldKeepTheBeginningOfAnAlertThatItTookOverUntilItsSubjectRecovers() {
+    step(11_000, 0);
+    step(20_000, 20_000);
+    assertThat(measuredAt).containsExactly(20_000L);
+  }
+}
