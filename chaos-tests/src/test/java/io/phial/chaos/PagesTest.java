@@ -1,15 +1,18 @@
 package io.phial.chaos;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -58,6 +61,29 @@ class PagesTest {
     assertThat(Pattern.compile("(?s)```java(.*?)```").matcher(text).results())
         .isNotEmpty()
         .allSatisfy(block -> assertThat(source).containsIgnoringWhitespaces(block.group(1)));
+  }
+
+  @Test
+  void shouldNameOnlyCodeThatExistsInTheArchitecture() throws IOException {
+    List<Path> sources = new ArrayList<>();
+    try (Stream<Path> modules = Files.list(Path.of("../detector"))) {
+      for (Path module : Stream.concat(modules, Stream.of(Path.of("."))).toList()) {
+        if (Files.exists(module.resolve("src"))) {
+          try (Stream<Path> files = Files.walk(module.resolve("src"))) {
+            files.forEach(sources::add);
+          }
+        }
+      }
+    }
+    String page = Files.readString(Path.of("../docs/architecture.md"));
+    assertThat(Pattern.compile("`([A-Z][a-z]\\w*)\\.?(\\w*)`").matcher(page).results())
+        .isNotEmpty()
+        .allSatisfy(
+            name ->
+                assertThat(sources)
+                    .as(name.group())
+                    .filteredOn(file -> file.endsWith(name.group(1) + ".java"))
+                    .anySatisfy(file -> assertThat(file).content(UTF_8).contains(name.group(2))));
   }
 
   private static List<String> anchors(Path page) throws IOException {
