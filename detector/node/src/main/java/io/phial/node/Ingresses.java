@@ -185,7 +185,7 @@ final class Ingresses {
   }
 
   /**
-   * Opens the ports. Call it before the store starts.
+   * Opens the ports. Call it before the view store starts.
    *
    * @param loops the event loops that share the datagrams
    */
@@ -206,7 +206,10 @@ final class Ingresses {
     return Future.all(opening).onSuccess(opened -> logPorts()).mapEmpty();
   }
 
-  /** Connects to the MQTT broker, if there is one, whenever this node is the holder. */
+  /**
+   * Connects to the MQTT broker, if there is one, whenever this node is responsible for that
+   * connection.
+   */
   void startBroker() {
     if (broker != null) {
       broker.start();

@@ -17,7 +17,7 @@ import io.vertx.core.Vertx;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Passes membership changes to the store, the view, the events and the shards. */
+/** Passes membership changes to the view store, the view, the events and the shards. */
 final class MembershipEventHandler implements GossipLoop.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipEventHandler.class);
 
@@ -27,7 +27,7 @@ final class MembershipEventHandler implements GossipLoop.Listener {
   private final ViewStore store;
   private final ViewLifecycle view;
   private final EventService events;
-  private final NodeWiring clients;
+  private final NodeWiring wiring;
   private volatile boolean rejoining;
   private boolean paused = true;
 
@@ -38,14 +38,14 @@ final class MembershipEventHandler implements GossipLoop.Listener {
       ViewStore store,
       ViewLifecycle view,
       EventService events,
-      NodeWiring clients) {
+      NodeWiring wiring) {
     this.vertx = vertx;
     this.config = config;
     this.members = members;
     this.store = store;
     this.view = view;
     this.events = events;
-    this.clients = clients;
+    this.wiring = wiring;
   }
 
   @Override
@@ -54,7 +54,7 @@ final class MembershipEventHandler implements GossipLoop.Listener {
       onOwnDeath(event);
       return;
     }
-    VerdictEvent verdict = VerdictEvent.of(event, clients.epochMillis());
+    VerdictEvent verdict = VerdictEvent.of(event, wiring.epochMillis());
     TransitionLogger.log(verdict);
     events.onNodeVerdict(verdict);
     if (event.to() == PeerState.DEAD) {
@@ -66,12 +66,12 @@ final class MembershipEventHandler implements GossipLoop.Listener {
   @Override
   public void onSnapshot(GossipLoop.Snapshot now) {
     pauseOrResume();
-    clients.onMembers(members.sharing());
+    wiring.onMembers(members.sharing());
   }
 
   @Override
   public void onStream(Channel channel, byte[] unread) {
-    clients.streams().accept(channel, unread);
+    wiring.streams().accept(channel, unread);
   }
 
   @Override
@@ -88,7 +88,7 @@ final class MembershipEventHandler implements GossipLoop.Listener {
     rejoining = true;
     pauseOrResume();
     view.slots().outdate();
-    clients.routing().onOwnDeath();
+    wiring.routing().onOwnDeath();
     events.onOwnDeath();
     store
         .rejoin()
@@ -108,7 +108,7 @@ final class MembershipEventHandler implements GossipLoop.Listener {
     boolean pause = members.all().impaired() || rejoining;
     if (pause != paused) {
       paused = pause;
-      clients.pauseJudging(pause);
+      wiring.pauseJudging(pause);
     }
   }
 }

@@ -18,8 +18,8 @@ final class NodeVertx {
   private static final Logger LOG = LoggerFactory.getLogger(NodeVertx.class);
 
   /**
-   * One each for TCP, routing, gossip, probes, the view and the memory, and one for the API, timers
-   * and the bus.
+   * One each for TCP, routing, gossip, probes, the view and the replicated store, and one for the
+   * API, timers and the bus.
    */
   private static final int LOOPS_BESIDE_SHARDS = 7;
 

@@ -75,8 +75,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Monitors the clients that this node is responsible for. It connects the shards with the ports,
- * the other nodes, the store and the memory. Thread-safe.
+ * Wires this node's shards to the ports, the other nodes, the view store and the replicated store.
+ * Thread-safe.
  */
 final class NodeWiring {
 
@@ -100,11 +100,11 @@ final class NodeWiring {
   private final ClusterQueries queries;
   private final AlertSender delivery;
   private final Mutes mutes;
-  private final PrefixPurge clearing;
+  private final PrefixPurge purge;
   private final Expectations expectations;
   private final ExpectationCounts expectationCounts;
   private final CertificateExpiries certificates;
-  private final ProbeScheduler prober;
+  private final ProbeScheduler probeScheduler;
   private final AvailabilityQuery availability;
   private final AlertService alerts;
   private final UptimeRecorder uptime;
@@ -121,7 +121,7 @@ final class NodeWiring {
   private volatile @Nullable ArrivalRecorder recorder;
   private volatile Supplier<List<String>> ingressProblems = List::of;
 
-  /** Creates the monitor without starting it. */
+  /** Creates the components without starting them. */
   NodeWiring(
       Vertx vertx,
       NodeConfig config,
@@ -193,7 +193,7 @@ final class NodeWiring {
             this::saved,
             this::problemTexts);
     mutes = new Mutes(replicatedStore);
-    clearing =
+    purge =
         new PrefixPurge(
             replicatedStore,
             expectations,
@@ -214,14 +214,14 @@ final class NodeWiring {
             replicatedStore,
             routing,
             certificates);
-    prober =
+    probeScheduler =
         new ProbeScheduler(
             config.node().id(),
             new VertxLoop(DedicatedEventLoop.of(vertx)),
             probePort,
             DerivedLimits.CONCURRENT_PROBES,
             meters);
-    probePort.serve(prober, expectations);
+    probePort.serve(probeScheduler, expectations);
     availability =
         new AvailabilityQuery(
             replication.history,
@@ -263,7 +263,7 @@ final class NodeWiring {
             replicatedStore,
             delivery,
             availability,
-            // What a controller says of a group is no event, but cannot wait either.
+            // A controller's report on a group raises no event, but must not wait either.
             () -> events.journal().end() + expectations.version(),
             meters);
   }
@@ -304,25 +304,25 @@ final class NodeWiring {
     return ejections;
   }
 
-  PrefixPurge clearing() {
-    return clearing;
+  PrefixPurge purge() {
+    return purge;
   }
 
   Mutes mutes() {
     return mutes;
   }
 
-  /** Returns the way of reports to their owners. */
+  /** Returns the routing of reports to their owners. */
   Routing routing() {
     return routing;
   }
 
-  /** Shows the problems of the protocols with the others of this node. */
+  /** Adds the problems of the protocols to those that this node shows. */
   void ingressProblems(Supplier<List<String>> problems) {
     ingressProblems = problems;
   }
 
-  /** Adds what has its own way into the alerts. */
+  /** Adds the problems that reach the alerts by another path. */
   private List<String> problemTexts() {
     List<String> texts = new ArrayList<>(HealthSurvey.describe(shards.blindness()));
     alerts.wrongClocks().forEach(problem -> texts.add(problem.text()));
@@ -349,7 +349,7 @@ final class NodeWiring {
     }
     problems.addAll(Cause.DEVICES_REFUSED.of(ingressProblems.get()));
     problems.addAll(Cause.MACHINES.of(machines.problems()));
-    problems.addAll(Cause.PROBES.of(prober.problems()));
+    problems.addAll(Cause.PROBES.of(probeScheduler.problems()));
     if (!awaitingRestart.isEmpty()) {
       problems.add(
           new NodeProblem(
@@ -400,12 +400,12 @@ final class NodeWiring {
     return streams;
   }
 
-  /** What this node saved in its previous run, once started. */
+  /** What this node saved in its previous incarnation, once started. */
   NodeStateTables saved() {
     return saved;
   }
 
-  /** Starts the shards with judging paused. Call it before the store starts. */
+  /** Starts the shards with judging paused. Call it before the view store starts. */
   Future<Void> start() {
     routing.start();
     queries.serve();
@@ -442,7 +442,7 @@ final class NodeWiring {
             expectations,
             routing,
             store.jobs()::contains,
-            prober::follow,
+            probeScheduler::follow,
             id -> alerts.retire(id, Rights.ALL));
     replicatedStore
         .loop()
@@ -457,7 +457,7 @@ final class NodeWiring {
 
   void stopProbes() {
     isStopping = true;
-    prober.stop();
+    probeScheduler.stop();
   }
 
   /** Takes the receivers and the expectations of new settings. */
@@ -537,7 +537,8 @@ final class NodeWiring {
   }
 
   /**
-   * Completes when the store has the timings of all released slots, or after a while. Never fails.
+   * Completes when the view store has the timings of all released slots, or after a while. Never
+   * fails.
    */
   Future<?> whenStored() {
     Future<?> released = shards.whenCommandsHaveRun();

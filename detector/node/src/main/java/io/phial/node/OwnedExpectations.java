@@ -20,28 +20,30 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Acts on the expectations whose ids this node owns. It hands their probes to the prober, and
- * retires what is no longer expected. Runs on the memory's loop.
+ * Acts on the expectations whose ids this node owns. It hands their probes to the probe scheduler,
+ * and retires what is no longer expected. Runs on the replicated store's loop.
  *
  * <p>A removal from the settings leaves no trace, and may happen while all nodes are down. A
  * removed probe just falls silent. So the owner writes a fact for each of these when it first sees
  * it, and a fact without its expectation is one to retire.
  *
- * <p>A node that was away may probe what the others have already retired, and so list that client
- * again. So each node that has lately probed an id writes the fact anew when the expectation goes.
- * It may crash before that, so it also does when it begins to probe, or is cut off.
+ * <p>A node that was away may probe what the others have already retired, and so register that
+ * client again. So each node that has lately probed an id writes the fact anew when the expectation
+ * goes. It may crash before that, so it also does when it begins to probe, or is cut off.
  */
 final class OwnedExpectations {
   private static final String KIND = Expectations.DECLARED;
 
-  /** How long a node still answers for a probe that has moved away. Its facts may be that late. */
+  /**
+   * How long a node stays responsible for a probe that has moved away. Its facts may be that late.
+   */
   private static final long PROBED_NANOS = ReplicatedStore.CATCH_UP_NANOS_MAX;
 
   private final ReplicatedStore replicatedStore;
   private final Expectations table;
   private final ReportSink reports;
   private final Predicate<String> isJob;
-  private final Function<Map<String, ProbeTarget>, Future<?>> prober;
+  private final Function<Map<String, ProbeTarget>, Future<?>> probeScheduler;
   private final Function<String, Future<?>> retireAlerts;
   private final Set<String> retiring = new HashSet<>();
   private final Map<String, Long> lastProbedNanos = new HashMap<>();
@@ -54,20 +56,20 @@ final class OwnedExpectations {
   /**
    * Creates it without acting.
    *
-   * @param prober takes all targets, and completes once it reports on no others
+   * @param probeScheduler takes all targets, and completes once it reports on no others
    */
   OwnedExpectations(
       ReplicatedStore replicatedStore,
       Expectations table,
       ReportSink reports,
       Predicate<String> isJob,
-      Function<Map<String, ProbeTarget>, Future<?>> prober,
+      Function<Map<String, ProbeTarget>, Future<?>> probeScheduler,
       Function<String, Future<?>> retireAlerts) {
     this.replicatedStore = replicatedStore;
     this.table = table;
     this.reports = reports;
     this.isJob = isJob;
-    this.prober = prober;
+    this.probeScheduler = probeScheduler;
     this.retireAlerts = retireAlerts;
   }
 
@@ -94,7 +96,7 @@ final class OwnedExpectations {
     }
     if (!own.equals(probes)) {
       probes = own;
-      probesFollow = prober.apply(own);
+      probesFollow = probeScheduler.apply(own);
     }
     long nowNanos = replicatedStore.loop().nowNanos();
     own.keySet().forEach(id -> lastProbedNanos.put(id, nowNanos));

@@ -58,9 +58,9 @@ public final class PhialNode implements NodeHandle {
   private final GossipService gossip;
   private final ClusterBackend cluster;
   private final ViewLifecycle view;
-  private final ReplicationWiring replicatedStore;
+  private final ReplicationWiring replication;
   private final EventService events;
-  private final NodeWiring clients;
+  private final NodeWiring wiring;
   private final Ingresses ingresses;
   private final HttpApi api;
   private final HealthApi health;
@@ -78,7 +78,7 @@ public final class PhialNode implements NodeHandle {
     this(config, version, FormatLevels.SUPPORTED);
   }
 
-  /** Lets tests play a version with other format levels. */
+  /** Lets tests simulate a version with other format levels. */
   PhialNode(NodeConfig config, String version, FormatLevels formats) {
     this.config = config;
     this.formats = formats;
@@ -93,85 +93,73 @@ public final class PhialNode implements NodeHandle {
     gossip = new GossipService(vertx, config, meters);
     cluster = ClusterBackend.of(config, gossip::incarnation, gossip::isKnown, vertx, meters);
     view = new ViewLifecycle(vertx, config.node().id(), formats, cluster.store(), gossip);
-    replicatedStore = new ReplicationWiring(vertx, config, cluster, gossip, meters);
+    replication = new ReplicationWiring(vertx, config, cluster, gossip, meters);
     events =
         new EventService(
-            replicatedStore.replicatedStore,
+            replication.replicatedStore,
             gossip::sharing,
             view.slots(),
             config.get(Settings.EVENTS_CAPACITY));
-    clients =
+    wiring =
         new NodeWiring(
             vertx,
             config,
             gossip,
             cluster,
             view.slots(),
-            replicatedStore,
+            replication,
             events,
             () -> info().url(),
             authenticator::problems,
             meters);
     api =
         new HttpApi(
-            vertx,
-            bind,
-            config.http(),
-            clients.queries(),
-            events.journal(),
-            authenticator,
-            metrics);
+            vertx, bind, config.http(), wiring.queries(), events.journal(), authenticator, metrics);
     health =
         new HealthApi(
             vertx,
             bind,
             config.get(Settings.HEALTH_PORT),
-            clients.queries(),
+            wiring.queries(),
             authenticator,
             metrics);
     ingresses =
         new Ingresses(
             vertx,
             config,
-            clients.routing(),
-            clients.secrets(),
+            wiring.routing(),
+            wiring.secrets(),
             view.slots(),
-            clients.status(),
-            clients.queries()::nodeUrls,
+            wiring.status(),
+            wiring.queries()::nodeUrls,
             cluster.bus(),
             authenticator,
             meters);
-    clients.ingressProblems(ingresses::problems);
-    ingresses.attachTo(api, clients.expectationsApi());
-    admin = new AdminApi(config.log().level(), view.formatLevel()::raise, clients.alerts()::test);
+    wiring.ingressProblems(ingresses::problems);
+    ingresses.attachTo(api, wiring.expectationsApi());
+    admin = new AdminApi(config.log().level(), view.formatLevel()::raise, wiring.alerts()::test);
     admin.history(
         (action, author) ->
             AdminWriter.record(
-                replicatedStore.replicatedStore,
+                replication.replicatedStore,
                 "",
                 action + " (at node " + config.node().id() + ")",
                 author));
     api.admin(admin);
     api.backups(
         new BackupApi(
-            vertx,
-            config.node().id(),
-            replicatedStore.replicatedStore,
-            replicatedStore.disk::keptSince));
-    api.alerts(clients.alerts()::list);
-    api.mutes(clients.mutes());
-    api.ejections(clients.ejections()::ask);
-    api.clearing(clients.clearing());
+            vertx, config.node().id(), replication.replicatedStore, replication.disk::keptSince));
+    api.alerts(wiring.alerts()::list);
+    api.mutes(wiring.mutes());
+    api.ejections(wiring.ejections()::ask);
+    api.purge(wiring.purge());
     if (authenticator instanceof AccessControl access) {
-      api.signIn(new SignIn(vertx, config, access, replicatedStore.replicatedStore));
+      api.signIn(new SignIn(vertx, config, access, replication.replicatedStore));
     }
-    api.revocations(new Revocations(replicatedStore.replicatedStore, authenticator::revoke));
+    api.revocations(new Revocations(replication.replicatedStore, authenticator::revoke));
     api.history(
         new HistoryApi(
-            vertx,
-            replicatedStore.replicatedStore,
-            replicatedStore.history,
-            clients.availability()));
+            vertx, replication.replicatedStore, replication.history, wiring.availability()));
   }
 
   @Override
@@ -182,9 +170,9 @@ public final class PhialNode implements NodeHandle {
       return Future.failedFuture(e);
     }
     Future<Void> keys = authenticator.start();
-    return clients
+    return wiring
         .start()
-        .compose(started -> view.formatLevel().startAt(clients.saved().formatLevel()))
+        .compose(started -> view.formatLevel().startAt(wiring.saved().formatLevel()))
         .compose(readable -> keys)
         .compose(
             loaded ->
@@ -196,71 +184,71 @@ public final class PhialNode implements NodeHandle {
                     Executors.callable(() -> PemFiles.check(vertx, config.protocols()))))
         .compose(usable -> openPorts())
         .compose(this::openGossip)
-        // A node that cannot gossip with the others must not share their store.
-        .compose(opened -> gossip.discover(clients.saved().seeds(config.node().id())))
+        // A node that cannot gossip with the others must not share their view store.
+        .compose(opened -> gossip.discover(wiring.saved().seeds(config.node().id())))
         .compose(found -> cluster.store().start())
         .compose(started -> gossip.confirmId())
         .andThen(
             unique -> {
               if (unique.succeeded()) {
                 startReplication();
-                clients.startTimers();
+                wiring.startTimers();
                 ingresses.startBroker();
               }
             })
         .compose(unique -> join())
-        .compose(joined -> clients.routing().whenLoaded())
+        .compose(joined -> wiring.routing().whenLoaded())
         .onSuccess(
             joined -> {
-              clients.queries().onStarted();
-              clients.alerts().start();
-              clients.startProbes();
+              wiring.queries().onStarted();
+              wiring.alerts().start();
+              wiring.startProbes();
               watchSettings();
             });
   }
 
   private void startReplication() {
-    replicatedStore.start();
-    clients.uptime().start();
-    events.start(clients::offerToOwner);
-    new Webhooks(events, replicatedStore.replicatedStore, view.slots(), gossip)
-        .start(vertx, config.webhooks(), clients.status(), metrics.registry());
+    replication.start();
+    wiring.uptime().start();
+    events.start(wiring::offerToOwner);
+    new Webhooks(events, replication.replicatedStore, view.slots(), gossip)
+        .start(vertx, config.webhooks(), wiring.status(), metrics.registry());
   }
 
   @Override
   public Future<Void> stop() {
-    replicatedStore.replicatedStore.beginToStop();
+    replication.replicatedStore.beginToStop();
     // If all nodes stop, the last one takes over nobody, so its time proves nothing.
-    clients.uptime().stop();
-    clients.machines().stop();
+    wiring.uptime().stop();
+    wiring.machines().stop();
 
-    Future<?> alertsSaved = clients.alerts().stop();
-    ingresses.drain(clients.queries().peers());
-    clients.saveNodes();
+    Future<?> alertsSaved = wiring.alerts().stop();
+    ingresses.drain(wiring.queries().peers());
+    wiring.saveNodes();
     // A timer of Vert.x would bind these steps to a loop that the last of them closes.
-    return replicatedStore
+    return replication
         .replicatedStore
         .loop()
         .timer(DRAIN_NOTICE_MILLIS)
         .eventually(ingresses::leaveBroker)
         .eventually(view::drain)
-        .andThen(drained -> clients.stopProbes())
+        .andThen(drained -> wiring.stopProbes())
 
         // From here on, closing sockets must not look like dying clients.
-        .andThen(drained -> clients.routing().releaseAll())
+        .andThen(drained -> wiring.routing().releaseAll())
         .eventually(() -> alertsSaved)
         .eventually(view::stop)
         .eventually(ingresses::stop)
-        .eventually(clients.routing()::stop)
-        // The goodbye makes the others read the store, without asking for a handover.
-        .eventually(clients::whenStored)
-        .eventually(replicatedStore::leave)
+        .eventually(wiring.routing()::stop)
+        // The goodbye makes the others read the view store, without asking for a handover.
+        .eventually(wiring::whenStored)
+        .eventually(replication::leave)
         .eventually(gossip::leave)
-        .eventually(clients::stopRecording)
+        .eventually(wiring::stopRecording)
         .eventually(api::stop)
         .eventually(health::stop)
         .eventually(cluster.store()::stop)
-        .eventually(clients::closeDatabase)
+        .eventually(wiring::closeDatabase)
         .andThen(stopped -> authenticator.stop())
         .eventually(vertx::close)
         .onComplete(done -> metrics.close());
@@ -284,7 +272,7 @@ public final class PhialNode implements NodeHandle {
     boolean isNew = source.poll();
     if (isNew) {
       admin.show(source.effective());
-      clients.reconfigure(source.latest().config(), source.awaitingRestart());
+      wiring.reconfigure(source.latest().config(), source.awaitingRestart());
     }
     return isNew;
   }
@@ -296,12 +284,12 @@ public final class PhialNode implements NodeHandle {
 
   /** Returns the database, for tests that make it fail. */
   Database database() {
-    return replicatedStore.database;
+    return replication.database;
   }
 
   /** Returns the facts and the history, for tests. */
   ReplicatedStore replicatedStore() {
-    return replicatedStore.replicatedStore;
+    return replication.replicatedStore;
   }
 
   @Override
@@ -322,7 +310,7 @@ public final class PhialNode implements NodeHandle {
     Future<Integer> http = api.start();
     return Future.all(
             http,
-            ingresses.start(clients.loops()),
+            ingresses.start(wiring.loops()),
             StartException.naming("health.port", config.get(Settings.HEALTH_PORT), health.start()))
         .map(opened -> self(http.result()));
   }
@@ -349,16 +337,15 @@ public final class PhialNode implements NodeHandle {
   private Future<Void> openGossip(NodeInfo self) {
     info = self;
     var handler =
-        new MembershipEventHandler(vertx, config, gossip, cluster.store(), view, events, clients);
-    return gossip.open(self, clients.saved().incarnation(), cluster.keys(), handler);
+        new MembershipEventHandler(vertx, config, gossip, cluster.store(), view, events, wiring);
+    return gossip.open(self, wiring.saved().incarnation(), cluster.keys(), handler);
   }
 
   private Future<Void> join() {
     gossip.join(
-        now ->
-            replicatedStore.replicatedStore.nodes().withMajority(now, cluster.store().memberIds()),
+        now -> replication.replicatedStore.nodes().withMajority(now, cluster.store().memberIds()),
         cluster.store()::memberIds);
-    return view.start(clients::onView);
+    return view.start(wiring::onView);
   }
 
   /** Returns the client ports. Valid after the start. */
@@ -375,10 +362,10 @@ public final class PhialNode implements NodeHandle {
   }
 
   void pauseJudging(boolean isPaused) {
-    clients.pauseJudging(isPaused);
+    wiring.pauseJudging(isPaused);
   }
 
   void forgetClients() {
-    clients.forgetAll();
+    wiring.forgetAll();
   }
 }

@@ -20,9 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.LongConsumer;
 
-/**
- * Connects a {@link ProbeScheduler} with the targets, the other nodes and the owner. Thread-safe.
- */
+/** Wires a {@link ProbeScheduler} to the targets, the other nodes and the owner. Thread-safe. */
 record ProbeWiring(
     ProbeExecutor calls,
     NodeBus bus,
@@ -36,8 +34,8 @@ record ProbeWiring(
   /** Names a target, so that no node calls an address that its own expectations lack. */
   record Question(String id, String address) {}
 
-  /** Lets other nodes ask a prober. Call before the store starts. */
-  void serve(ProbeScheduler prober, Expectations expectations) {
+  /** Lets other nodes ask this one to probe. Call before the view store starts. */
+  void serve(ProbeScheduler probeScheduler, Expectations expectations) {
     bus.serve(
         OPERATION,
         body -> {
@@ -47,7 +45,7 @@ record ProbeWiring(
           return (target == null || !target.address().equals(question.address)
                   ? Future.succeededFuture(
                       new ProbeResult(ProbeResult.Outcome.NOT_MADE, "the probe is not known here"))
-                  : prober.witness(question.id, target))
+                  : probeScheduler.witness(question.id, target))
               .map(result -> Buffer.buffer(Json.encode(result)));
         });
   }

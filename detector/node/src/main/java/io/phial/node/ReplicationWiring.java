@@ -88,7 +88,7 @@ final class ReplicationWiring implements Peers {
             FACT_BYTES_MAX,
             new SecureRandom().nextLong());
     replicatedStore = new ReplicatedStore(options, new VertxLoop(context), disk, this);
-    Gauge.builder("phial.facts.memory.used", replicatedStore.account(), StorageQuota::shareUsed)
+    Gauge.builder("phial.facts.memory.used", replicatedStore.quota(), StorageQuota::shareUsed)
         .register(meters);
     Gauge.builder("phial.disk.behind", replicatedStore, it -> it.unsavedMillis() / 1e3)
         .baseUnit("seconds")
@@ -97,7 +97,7 @@ final class ReplicationWiring implements Peers {
         .register(meters);
   }
 
-  /** Opens the database, reads it and answers other nodes. Call it before the store starts. */
+  /** Opens the database, reads it and answers other nodes. Call it before the view store starts. */
   Future<Void> load() {
     return database
         .open()
@@ -106,7 +106,7 @@ final class ReplicationWiring implements Peers {
         .andThen(loaded -> serve());
   }
 
-  /** Has the end of the previous process written, before this one replaces it. Never fails. */
+  /** Records the end of the previous incarnation, before this one overwrites it. Never fails. */
   Future<?> recordPrevious(UptimeRecorder uptime) {
     SqliteDisk.LastProcess previous = disk.previous();
     return previous == null
@@ -161,7 +161,7 @@ final class ReplicationWiring implements Peers {
                                 .map(ReplicationWiring::encode)));
   }
 
-  /** Begins to share. Call it once the store has started. */
+  /** Starts to replicate. Call it once the view store has started. */
   void start() {
     SqliteDisk.LastProcess previous = disk.previous();
     replicatedStore.start(previous == null ? selfId : previous.node());
@@ -175,7 +175,9 @@ final class ReplicationWiring implements Peers {
             hasMore -> replicatedStore.loop().later(hasMore ? 0 : PRUNE_MILLIS, this::prune));
   }
 
-  /** Returns what is wrong with the disk. Who runs without one has not asked for a long history. */
+  /**
+   * Returns what is wrong with the disk. A node without one is not expected to have a long history.
+   */
   List<String> diskProblems() {
     List<String> problems = new ArrayList<>(database.problems());
     problems.addAll(database.isOnDisk() ? pruner.problems() : List.of());

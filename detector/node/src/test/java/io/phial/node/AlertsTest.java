@@ -234,7 +234,7 @@ class AlertsTest {
   }
 
   @Test
-  void shouldTellTheReceiversThatTheStoreIsAway() throws Exception {
+  void shouldTellTheReceiversThatTheViewStoreIsAway() throws Exception {
     settings.put("alerts.receivers", receiver.url("/chat"));
     PhialNode node = start("n1");
     await(node.stopStore());

@@ -79,9 +79,9 @@ class PaceUnderLoadTest {
       untilLast(node, "follower", "ALIVE");
       untilLast(node, "keeper", "ALIVE");
       assertThat(interval("follower")).isEqualTo(250);
-      try (UdpClients crowd = new UdpClients()) {
+      try (UdpClients fleet = new UdpClients()) {
         // Enough beats to push the node above its target load.
-        crowd.connect(node, 2_000, "crowd-", Duration.ofMillis(50));
+        fleet.connect(node, 2_000, "crowd-", Duration.ofMillis(50));
         until("a longer interval", 180, () -> interval("follower") >= 500);
       }
       assertThat(interval("keeper")).isEqualTo(1_000);
@@ -91,7 +91,8 @@ class PaceUnderLoadTest {
       }
       follower.signal("KILL");
       keeper.signal("STOP");
-      // The crowd's end postpones this by 15 s, and the load decides how long the interval is.
+      // The end of the mass failure postpones this by 15 s, and the load decides how long the
+      // interval is.
       until("a verdict", 180, () -> told(node, "follower").toString().endsWith(" DEAD]"));
       untilLast(node, "keeper", "DEAD");
     }

@@ -15,7 +15,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Runs operators' changes: it reads the other nodes, writes facts, and waits for the disks. */
+/**
+ * Writes operators' changes. It catches up with the other nodes, writes facts, and waits until they
+ * are durable.
+ */
 public final class AdminWriter {
   /** The kind of their rows in the history. */
   static final String KIND = HistoryReader.CHANGE;
@@ -82,10 +85,10 @@ public final class AdminWriter {
   }
 
   /**
-   * Runs a change on the memory's loop. Thread-safe.
+   * Runs a change on the replicated store's loop. Thread-safe.
    *
-   * @param edit adds the rows that must be kept to a list. If the facts are as wanted already, it
-   *     adds those, because the caller may be repeating a change that got 503.
+   * @param edit adds the rows that must become durable to a list. If the facts are as wanted
+   *     already, it adds those, because the caller may be repeating a change that got 503.
    */
   <T> Future<T> run(Author author, ReplicatedStore.Quorum quorum, Function<List<Row>, T> edit) {
     long endNanos = replicatedStore.loop().nowNanos() + BEGIN_NANOS_MAX;

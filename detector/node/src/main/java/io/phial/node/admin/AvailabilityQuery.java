@@ -42,10 +42,10 @@ public final class AvailabilityQuery {
     <T> Future<T> compute(Callable<T> work);
   }
 
-  /** The availability, and the times in which Phial could tell nothing. */
+  /** The availability, and the times in which it is unknown. */
   public record Answer(Availability availability, UnknownPeriods unknown) {}
 
-  private final HistoryReader past;
+  private final HistoryReader history;
   private final UptimeRecorder uptime;
   private final Expectations expectations;
   private final Predicate<String> isJob;
@@ -53,13 +53,13 @@ public final class AvailabilityQuery {
 
   /** Creates it without asking anything. */
   public AvailabilityQuery(
-      HistoryReader past,
+      HistoryReader history,
       UptimeRecorder uptime,
       Expectations expectations,
       Predicate<String> isJob,
       Worker worker) {
     this.isJob = isJob;
-    this.past = past;
+    this.history = history;
     this.uptime = uptime;
     this.expectations = expectations;
     this.worker = worker;
@@ -74,12 +74,12 @@ public final class AvailabilityQuery {
    */
   public Future<Answer> of(
       IdRanges clients, String group, int minimum, long fromMillis, long toMillis, int parts) {
-    long keptMillis = past.keptSinceMillis(clients);
+    long keptMillis = history.keptSinceMillis(clients);
     List<Row> unwritten = uptime.unwritten();
     // The proof that a node was running comes afterwards.
     long lastMillis = toMillis + 2 * UptimeRecorder.PROOF_MILLIS;
-    var own = past.between(UptimeRecorder.KIND, fromMillis, lastMillis, OWN_ROWS_MAX);
-    var timelines = past.timelines(clients, fromMillis, toMillis);
+    var own = history.between(UptimeRecorder.KIND, fromMillis, lastMillis, OWN_ROWS_MAX);
+    var timelines = history.timelines(clients, fromMillis, toMillis);
     var minimums = timelines.compose(read -> minimums(group, minimum));
     Callable<Answer> answer =
         () -> {
@@ -109,8 +109,8 @@ public final class AvailabilityQuery {
     if (fixed > 0 || group.isEmpty()) {
       return Future.succeededFuture(new TreeMap<>(Map.of(Long.MIN_VALUE, fixed)));
     }
-    return past.latest(
-            AdminWriter.KIND, Expectation.scopeOfGroup(Expectation.groupOf(group)), CHANGES_MAX)
+    return history
+        .latest(AdminWriter.KIND, Expectation.scopeOfGroup(Expectation.groupOf(group)), CHANGES_MAX)
         .map(
             changes -> {
               NavigableMap<Long, Integer> minimums = new TreeMap<>();
@@ -128,7 +128,7 @@ public final class AvailabilityQuery {
   }
 
   /**
-   * Measures what the subject of an alert about a client or a group has been through.
+   * Measures the downtime of the client or group that an alert is about.
    *
    * @param foundMillis a time at which it was failing, or shortly before
    * @return nothing if the history shows no downtime since then

@@ -45,7 +45,7 @@ public final class CertificateExpiries {
     this.table = table;
   }
 
-  /** Notes the end of a target's certificate, in Unix milliseconds. */
+  /** Records the expiry of a target's certificate, in Unix milliseconds. */
   public void onSeen(String id, ProbeTarget target, long endMillis) {
     ProbeTarget present = targetOf(id);
     if (present != null
@@ -56,7 +56,9 @@ public final class CertificateExpiries {
     }
   }
 
-  /** Returns the end of the certificate at a probe's present address, or null if none was seen. */
+  /**
+   * Returns the expiry of the certificate at a probe's present address, or null if none was seen.
+   */
   public @Nullable Long endMillis(String id) {
     Row fact = replicatedStore.present(KIND, id);
     ProbeTarget target = targetOf(id);

@@ -57,7 +57,7 @@ public final class Expectations {
   public record Stored(Expectation expectation, boolean hasNewSecret, boolean isNews) {}
 
   private final ReplicatedStore replicatedStore;
-  private final AdminWriter changes;
+  private final AdminWriter writer;
   private final long withinNanos;
   private volatile Map<String, Expectation> ofSettings = Map.of();
   private volatile Map<String, String> jobsBySecretOfSettings = Map.of();
@@ -66,7 +66,7 @@ public final class Expectations {
   private final Map<String, String> jobsBySecret = new ConcurrentHashMap<>();
   private final Set<String> unreadable = ConcurrentHashMap.newKeySet();
 
-  // Only the memory's loop changes anything, and only it uses these.
+  // Only the replicated store's loop changes anything, and only it uses these.
   private final Map<String, Set<String>> secretsByJob = new HashMap<>();
   private final Map<String, String> pingsByJob = new HashMap<>();
   private final Map<String, Expectation> ofApi = new HashMap<>();
@@ -76,14 +76,14 @@ public final class Expectations {
   private volatile Runnable onChange = () -> {};
 
   /**
-   * Creates the table. Do so before the memory loads.
+   * Creates the table. Do so before the replicated store loads.
    *
    * @param withinNanos how long an expected client may take to come
    */
   public Expectations(
       ReplicatedStore replicatedStore, List<Expectation> declared, long withinNanos) {
     this.replicatedStore = replicatedStore;
-    this.changes = new AdminWriter(replicatedStore);
+    this.writer = new AdminWriter(replicatedStore);
     this.withinNanos = withinNanos;
     declare(declared);
     version = 0;
@@ -122,7 +122,7 @@ public final class Expectations {
     ids.forEach(this::list);
   }
 
-  /** Sets what runs on the memory's loop after each change. */
+  /** Sets what runs on the replicated store's loop after each change. */
   public void onChange(Runnable listener) {
     onChange = listener;
   }
@@ -212,7 +212,7 @@ public final class Expectations {
     return version;
   }
 
-  /** Returns the job for which a ping secret speaks, or null. */
+  /** Returns the job to which a ping secret belongs, or null. */
   public @Nullable ClientSpec jobOf(String secret) {
     // The time that this takes tells a guesser only about hashes.
     String hash = Expectation.hashOf(secret);
@@ -233,8 +233,8 @@ public final class Expectations {
   }
 
   /**
-   * Completes when {@link #jobOf} can be trusted not to know a secret, because a majority has been
-   * asked. Fails with {@link NotDurableException} if this node cannot tell.
+   * Completes when a null from {@link #jobOf} is conclusive, because a majority has been asked.
+   * Fails with {@link NotDurableException} if this node cannot tell.
    */
   public Future<Void> whenSure() {
     return replicatedStore.mayLackCluster()
@@ -274,7 +274,8 @@ public final class Expectations {
   }
 
   /**
-   * Returns the notes of an id's expectation, or else those of its innermost group that has any.
+   * Returns the annotations of an id's expectation, or else those of its innermost group that has
+   * any.
    */
   public AlertAnnotations notesOf(String id) {
     for (int end = id.length(); end > 0; end--) {
@@ -318,7 +319,7 @@ public final class Expectations {
    */
   public Future<Stored> put(
       Expectation wanted, boolean isNewSecret, Author author, Predicate<String> mayChange) {
-    return changes.run(
+    return writer.run(
         author,
         Quorum.MAJORITY,
         rows -> {
@@ -421,7 +422,7 @@ public final class Expectations {
    * {@link #put}.
    */
   public Future<Boolean> forget(String id, Author author, Predicate<String> mayChange) {
-    return changes.run(
+    return writer.run(
         author,
         Quorum.MAJORITY,
         rows -> {

@@ -13,11 +13,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Tells the shards which clients must exist. Runs on the memory's loop. */
+/** Tells the shards which clients must exist. Runs on the replicated store's loop. */
 public final class ExpectedClients {
   private static final long TICK_MILLIS = 1_000;
 
-  /** Each telling covers all expectations. With more than this, changes wait for the next tick. */
+  /** Each update covers all expectations. With more than this, changes wait for the next tick. */
   private static final int TOLD_AT_ONCE_MAX = 200;
 
   private record Share(Set<String> ids, Map<String, Schedule> schedules, Set<String> probed) {
@@ -33,7 +33,7 @@ public final class ExpectedClients {
   private long version = -1;
 
   /**
-   * Creates it without telling anything.
+   * Creates it without updating the shards.
    *
    * @param shards each offers a task to the thread of one shard, in the order of their slots
    */
@@ -42,7 +42,10 @@ public final class ExpectedClients {
     this.shards = shards;
   }
 
-  /** Tells the shards now, after changes, and once a second. Call it once the memory has loaded. */
+  /**
+   * Tells the shards now, after changes, and once a second. Call it once the replicated store has
+   * loaded.
+   */
   public void start(Loop loop) {
     expectations.onChange(
         () -> {

@@ -51,15 +51,15 @@ public final class Mutes {
   private static final Mute NONE = new Mute("", 0, "", "");
 
   private final ReplicatedStore replicatedStore;
-  private final AdminWriter changes;
+  private final AdminWriter writer;
   private volatile List<Mute> all = List.of();
   private volatile Set<List<Object>> recorded = Set.of();
   private volatile Set<String> mutedKeys = Set.of();
 
-  /** Creates the table. Do so before the memory loads. */
+  /** Creates the table. Do so before the replicated store loads. */
   public Mutes(ReplicatedStore replicatedStore) {
     this.replicatedStore = replicatedStore;
-    this.changes = new AdminWriter(replicatedStore);
+    this.writer = new AdminWriter(replicatedStore);
     replicatedStore.listen(
         rows -> {
           if (rows.stream().anyMatch(row -> row.text().kind().equals(KIND))) {
@@ -113,7 +113,7 @@ public final class Mutes {
 
   /** Adds or replaces a mute. Fails like {@link Expectations#put}, but needs no majority. */
   public Future<Mute> put(Mute mute, Author author) {
-    return changes.run(
+    return writer.run(
         author,
         Quorum.TWO_OR_ONE,
         rows -> {
@@ -161,7 +161,7 @@ public final class Mutes {
    */
   public Future<Boolean> end(String prefix, long fromMillis, Author author) {
     String id = new Mute(prefix, fromMillis, 0, "", "").subject();
-    return changes.run(
+    return writer.run(
         author,
         Quorum.TWO_OR_ONE,
         rows -> {
@@ -203,8 +203,8 @@ public final class Mutes {
   }
 
   /**
-   * Returns until when an alert is muted, or 0. A fold is muted only while all of its clients are,
-   * and an alert about Phial only by {@code *}.
+   * Returns until when an alert is muted, or 0. A grouped alert is muted only while all of its
+   * clients are, and an alert about Phial only by {@code *}.
    */
   public long until(AlertTable.SavedAlert row, long nowMillis) {
     Mute mute = covering(row, nowMillis);
@@ -259,7 +259,7 @@ public final class Mutes {
   public Predicate<Alert> apply(List<AlertTable.SavedAlert> rows, long nowMillis) {
     record(rows, nowMillis);
     Set<String> keys = new HashSet<>();
-    // The open row of a key comes after its closed ones, and decides.
+    // The open alert of a key comes after its closed ones, and decides.
     for (AlertTable.SavedAlert row : rows) {
       String key = row.alert().key();
       boolean hasRecovered = row.steadyAtMillis() != 0 || !row.alert().isOpen();

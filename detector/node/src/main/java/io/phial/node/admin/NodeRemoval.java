@@ -30,12 +30,14 @@ public record NodeRemoval(
     return isAnswering.test(id) && replicatedStore.nodes().ids().contains(id);
   }
 
-  /** Declares such a node gone, waits for the disks, and returns whether it had an alert. */
+  /**
+   * Declares such a node gone, waits until that is durable, and returns whether it had an alert.
+   */
   public Future<Boolean> declare(String id, String author) {
     List<Row> rows = new ArrayList<>(replicatedStore.remove(QuorumMembers.KIND, id, author));
     rows.add(AdminWriter.record(replicatedStore, id, "declares node " + id + " gone", author));
     return replicatedStore
         .awaitDurable(rows, ReplicatedStore.Quorum.TWO_OR_ONE)
-        .compose(kept -> retireAlerts.apply(id).otherwise(false));
+        .compose(durable -> retireAlerts.apply(id).otherwise(false));
   }
 }

@@ -15,8 +15,8 @@ import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 
 /**
- * Frees all the room that a prefix holds, for an operator. One node removes its facts, and writes
- * one more that tells every owner to let go of its clients. Thread-safe; no method blocks.
+ * Purges everything under a prefix, for an operator. One node removes its facts, and writes one
+ * more that tells every owner to drop its clients. Thread-safe; no method blocks.
  */
 public final class PrefixPurge {
   private static final String KIND = "cleared";
@@ -38,11 +38,11 @@ public final class PrefixPurge {
 
   private final ReplicatedStore replicatedStore;
   private final Expectations expectations;
-  private final AdminWriter changes;
+  private final AdminWriter writer;
   private final Consumer<Consumer<Turn>> onOwners;
 
   /**
-   * Creates it. Do so before the memory loads.
+   * Creates it. Do so before the replicated store loads.
    *
    * @param onOwners runs a task on each owner of this node
    */
@@ -52,7 +52,7 @@ public final class PrefixPurge {
       Consumer<Consumer<Turn>> onOwners) {
     this.replicatedStore = replicatedStore;
     this.expectations = expectations;
-    this.changes = new AdminWriter(replicatedStore);
+    this.writer = new AdminWriter(replicatedStore);
     this.onOwners = onOwners;
     replicatedStore.listen(rows -> rows.stream().filter(this::isFreshOrder).forEach(this::follow));
   }
@@ -106,7 +106,7 @@ public final class PrefixPurge {
    * were. Its services are LEFT until they beat again. Fails like {@link Expectations#put}.
    */
   public Future<Integer> clear(String prefix, Author author) {
-    return changes.run(
+    return writer.run(
         author,
         ReplicatedStore.Quorum.MAJORITY,
         rows -> {

@@ -24,17 +24,17 @@ public final class Revocations {
   public record Revocation(String id, long at, String author) {}
 
   private final ReplicatedStore replicatedStore;
-  private final AdminWriter changes;
+  private final AdminWriter writer;
   private final Consumer<String> refuse;
 
   /**
-   * Creates the table. Do so before the memory loads.
+   * Creates the table. Do so before the replicated store loads.
    *
    * @param refuse gets each revoked id, maybe more than once
    */
   public Revocations(ReplicatedStore replicatedStore, Consumer<String> refuse) {
     this.replicatedStore = replicatedStore;
-    this.changes = new AdminWriter(replicatedStore);
+    this.writer = new AdminWriter(replicatedStore);
     this.refuse = refuse;
     replicatedStore.listen(
         rows ->
@@ -57,7 +57,7 @@ public final class Revocations {
 
   /** Revokes an id. Fails like {@link Mutes#put}: a leak cannot wait for a majority. */
   public Future<Revocation> add(String id, Author author) {
-    return changes.run(
+    return writer.run(
         author,
         ReplicatedStore.Quorum.TWO_OR_ONE,
         rows -> {

@@ -25,17 +25,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Evaluates the alerts on one node, and keeps a copy of them on every node. It reaches the world
- * only through its {@link Port}, so the simulator runs it too. Thread-safe.
+ * Evaluates the alerts on one node, and keeps a copy of them on every node. It does I/O only
+ * through its {@link Port}, so the simulator runs it too. Thread-safe.
  *
- * <p>The live node with the lowest id evaluates. Its questions tell the others so. A node that is
- * no longer asked takes over, so the choice needs no store, and each side of a partition evaluates.
- * The {@link AlertStore} carry its work to the others.
+ * <p>The live node with the lowest id evaluates. Its survey requests tell the others so. A node
+ * that is no longer asked takes over, so the choice needs no view store, and each side of a
+ * partition evaluates. The {@link AlertStore} carries its work to the others.
  */
 public final class AlertEvaluator {
   private static final Logger LOG = LoggerFactory.getLogger(AlertEvaluator.class);
 
-  /** Questions are this far apart once nothing has happened for a while. They cost traffic. */
+  /** Surveys are this far apart once nothing has happened for a while. They cost traffic. */
   private static final long IDLE_NANOS = 20 * Nanos.SECOND;
 
   private static final long BUSY_NANOS = 20 * Nanos.SECOND;
@@ -43,16 +43,16 @@ public final class AlertEvaluator {
   /** A node waits this much longer to be asked, for each live node with a lower id. */
   private static final long SILENCE_NANOS = 5 * Nanos.SECOND;
 
-  /** Messages wait this long for a live node's facts. While the store is away, none comes. */
+  /** Messages wait this long for a live node's facts. While the view store is away, none comes. */
   private static final long COMPARE_NANOS = 10 * Nanos.SECOND;
 
   /** The time between two ticks. */
   public static final long TICK_MILLIS = 1_000;
 
-  /** Ticks that are further apart mean that this node stood still, and another may have sent. */
+  /** Ticks that are further apart mean that this node stalled, and another may have sent. */
   private static final long STALL_NANOS = 2 * TICK_MILLIS * Nanos.MILLI;
 
-  /** A node that stood in during a stall needs this long to notice its end, and to hand over. */
+  /** A node that took over during a stall needs this long to notice its end, and to hand over. */
   private static final long HANDOVER_NANOS = 3 * Nanos.SECOND;
 
   /** The clocks and the other nodes. Requests must complete or fail within seconds. */
@@ -87,14 +87,14 @@ public final class AlertEvaluator {
   /** The arguments of {@link AlertTable#retire}. */
   public record Retirement(List<String> keys, String client) {}
 
-  /** The last sign of the evaluating node. */
+  /** The last heartbeat of the evaluating node. */
   private record EvaluatorHeartbeat(String node, boolean isPartial, long atNanos) {}
 
   private final String selfId;
   private final long steadyMillis;
   private final boolean areTenantsApart;
   private final Port port;
-  private final AlertSender delivery;
+  private final AlertSender sender;
   private final AlertClock clock;
   private final Queue<Retirement> retirements = new ArrayBlockingQueue<>(1_024);
   private final ReplicatedStore replicatedStore;
@@ -135,7 +135,7 @@ public final class AlertEvaluator {
       String selfId,
       long steadyMillis,
       boolean areTenantsApart,
-      AlertSender delivery,
+      AlertSender sender,
       ReplicatedStore replicatedStore,
       Port port) {
     this.incidents = new IncidentDurations(port::incident);
@@ -143,9 +143,9 @@ public final class AlertEvaluator {
     this.selfId = selfId;
     this.steadyMillis = steadyMillis;
     this.areTenantsApart = areTenantsApart;
-    this.delivery = delivery;
+    this.sender = sender;
     this.port = port;
-    delivery.onTold(
+    sender.onTold(
         (receiver, alert) -> replicatedStore.append(NotificationRows.told(alert, receiver)));
     long startNanos = replicatedStore.loop().nowNanos();
     tickNanos = startNanos;
@@ -155,12 +155,12 @@ public final class AlertEvaluator {
     table = new AlertTable(steadyMillis, areTenantsApart, List.of());
   }
 
-  /** Continues from the facts. Call once the memory has loaded, before {@link #start}. */
+  /** Continues from the facts. Call once the replicated store has loaded, before {@link #start}. */
   public Future<?> load() {
     return follow(false);
   }
 
-  /** Starts to wait for the questions of another node. Call once this node has joined. */
+  /** Starts to wait for the survey requests of another node. Call once this node has joined. */
   public void start() {
     askedNanos = replicatedStore.loop().nowNanos();
   }
@@ -187,9 +187,9 @@ public final class AlertEvaluator {
 
   /** Returns whether the copy may be out of date. */
   public boolean isPartial() {
-    EvaluatorHeartbeat sign = evaluator;
-    return sign.isPartial
-        || replicatedStore.loop().nowNanos() - sign.atNanos > IDLE_NANOS + SILENCE_NANOS;
+    EvaluatorHeartbeat heartbeat = evaluator;
+    return heartbeat.isPartial
+        || replicatedStore.loop().nowNanos() - heartbeat.atNanos > IDLE_NANOS + SILENCE_NANOS;
   }
 
   /** Returns the wall clocks that differ. Only the evaluating node compares them. */
@@ -197,7 +197,7 @@ public final class AlertEvaluator {
     return isEvaluating ? wrongClocks : List.of();
   }
 
-  /** Notes that another node is at work. If it does not hear this one, that is of no use here. */
+  /** Notes that another node evaluates. If it does not hear this one, that does not count. */
   public void onQuestion(HealthSurvey.Question question) {
     if (question.node().compareTo(selfId) < 0 && !question.silent().contains(selfId)) {
       askedNanos = replicatedStore.loop().nowNanos();
@@ -205,7 +205,7 @@ public final class AlertEvaluator {
     }
   }
 
-  /** Notes that another node has news that no event announces. */
+  /** Notes that another node has changes that no event announces. */
   public void onWake() {
     isWoken = true;
   }
@@ -235,7 +235,7 @@ public final class AlertEvaluator {
     isEvaluating = lower == 0 || unaskedNanos > IDLE_NANOS + lower * SILENCE_NANOS;
 
     if (!isEvaluating) {
-      delivery.rest();
+      sender.rest();
       if (port.isBlind() && unaskedNanos > 2 * Nanos.SECOND && !evaluator.node.isEmpty()) {
         port.wake(evaluator.node);
       }
@@ -253,7 +253,7 @@ public final class AlertEvaluator {
 
   /** Completes when the running requests have. They never fail. */
   public Future<?> settled() {
-    return delivery.answered();
+    return sender.answered();
   }
 
   /** Saves what the receivers have accepted, for the node that evaluates next. */
@@ -283,7 +283,7 @@ public final class AlertEvaluator {
     rows = facts.rows();
     if (isEvaluating) {
       table = new AlertTable(steadyMillis, areTenantsApart, rows);
-      delivery.restore(facts.told());
+      sender.restore(facts.told());
       last = null;
     }
     return true;
@@ -347,17 +347,18 @@ public final class AlertEvaluator {
     List<SavedAlert> next = table.rows();
     facts.record(rows, next, toEpochMillis());
     if (!waitsForOthers(survey, nowNanos)) {
-      // The others may have told of a new failure since an end that this node has yet to tell.
-      delivery.cutOff(
+      // The others may have notified of a new failure after a recovery that this node has yet to
+      // send.
+      sender.cutOff(
           isBehindOthers || survey.coverage() == HealthSurvey.Coverage.MINORITY,
           replicatedStore.isCatchingUp());
       if (survey.isIsolated()) {
-        delivery.onIsolated(nowMillis);
+        sender.onIsolated(nowMillis);
       }
-      delivery.step(next, port.muted(next), survey.canTell(), nowMillis, toEpochMillis());
+      sender.step(next, port.muted(next), survey.canTell(), nowMillis, toEpochMillis());
     }
     incidents.measure(next, nowMillis, toEpochMillis());
-    table.dropClosed(delivery::isSettled, nowMillis);
+    table.dropClosed(sender::isSettled, nowMillis);
     last = survey;
     wasCalm = !present.isPartial() && present.conditions().isEmpty();
     wrongClocks = List.copyOf(survey.wrongClocks().values());
@@ -368,8 +369,8 @@ public final class AlertEvaluator {
   }
 
   /**
-   * Returns whether a live node may have told the receivers later news. That is so for a node that
-   * returns from a pause or a partition, until it has the facts of all others.
+   * Returns whether a live node may have sent the receivers a later update. That is so for a node
+   * that returns from a pause or a partition, until it has the facts of all others.
    */
   private boolean waitsForOthers(HealthSurvey survey, long nowNanos) {
     onTick();
@@ -384,6 +385,6 @@ public final class AlertEvaluator {
   }
 
   private boolean save() {
-    return facts.save(rows, delivery.takeProgress(), !evaluator.isPartial);
+    return facts.save(rows, sender.takeProgress(), !evaluator.isPartial);
   }
 }

@@ -49,7 +49,7 @@ public final class AlertSender {
   private static final long ISOLATED_RETRY_MILLIS = 600_000;
   private static final int WATCHDOG_FAILURES_OF_A_PROBLEM = 4;
 
-  /** The way to the receivers. Its futures never fail. */
+  /** The transport to the receivers. Its futures never fail. */
   public interface Transport {
     /** Posts a body to a receiver. */
     Future<Answer> post(AlertReceiver receiver, String body);
@@ -80,13 +80,13 @@ public final class AlertSender {
   private int watchdogFailures;
   private String watchdogError = "";
 
-  /** Creates an idle delivery. The URL of this node's page is known only after the start. */
+  /** Creates an idle sender. The URL of this node's page is known only after the start. */
   public AlertSender(
       Vertx vertx, NodeConfig config, Supplier<String> ownPage, MeterRegistry meters) {
     this(config, http(vertx), ownPage, meters);
   }
 
-  /** Creates an idle delivery with another way to the receivers. */
+  /** Creates an idle sender with another transport to the receivers. */
   public AlertSender(
       NodeConfig config, Transport transport, Supplier<String> ownPage, MeterRegistry meters) {
     this.transport = transport;
@@ -125,10 +125,10 @@ public final class AlertSender {
   }
 
   /**
-   * What the receivers have heard.
+   * What has been delivered to the receivers.
    *
-   * @param mentioned the notices that were accepted since the last time, by receiver and key, with
-   *     the time of the alerts at which each was sent
+   * @param mentioned the notifications that were accepted since the last time, by receiver and key,
+   *     with the time of the alerts at which each was sent
    */
   record Progress(
       Map<String, NotificationScheduler.State> state, Map<List<String>, Long> mentioned) {}
@@ -172,17 +172,17 @@ public final class AlertSender {
         .forEach(one -> begin(one, NotificationScheduler.State.EMPTY));
   }
 
-  /** Sets what finds the notes for an id. */
+  /** Sets what finds the annotations for an id. */
   public void notes(Function<String, AlertAnnotations> byId) {
     notes = byId;
   }
 
-  /** Returns what an alert repeats of its expectation. */
+  /** Returns the annotations of an alert's expectation. */
   AlertAnnotations notesOf(Alert alert) {
     return alert.kind().isAboutPhial() ? AlertAnnotations.NONE : notes.apply(alert.subject());
   }
 
-  /** Sets what hears that a receiver has accepted the first news of an alert. */
+  /** Sets the listener that runs when a receiver accepts the first notification of an alert. */
   void onTold(BiConsumer<String, Alert> listener) {
     onTold = listener;
   }
@@ -201,7 +201,7 @@ public final class AlertSender {
   }
 
   /**
-   * Notes that this node seems to be on a dark machine. The other nodes tell of that. If a receiver
+   * Notes that this node seems to be on a dark machine. The other nodes report that. If a receiver
    * fails too, the next message to get through would only repeat it, so none is sent for a while.
    */
   synchronized void onIsolated(long nowMillis) {
@@ -223,7 +223,7 @@ public final class AlertSender {
   /**
    * Sends what is due. Call about once a second.
    *
-   * @param rows the hidden, open and closed alerts
+   * @param rows the pending, open and closed alerts
    * @param canTell whether a death would open an alert now
    * @param nowMillis the time of the alerts
    * @param toEpochMillis what turns that into the time of the wall clock
@@ -290,7 +290,7 @@ public final class AlertSender {
     } else if (alert.kind() != Alert.Kind.MANY) {
       return Stream.empty();
     }
-    // A fold that is wider than the prefix must not name the clients of others.
+    // A grouped alert that is wider than the prefix must not name the clients of others.
     List<String> own =
         Stream.concat(row.clients().stream(), alert.examples().stream())
             .filter(id -> ClientIds.hasPrefix(id, prefix))
@@ -359,7 +359,7 @@ public final class AlertSender {
     watchdogError = answer.text();
   }
 
-  /** Returns whether all receivers have heard enough of this closed alert. */
+  /** Returns whether no receiver needs another notification of this closed alert. */
   public synchronized boolean isSettled(Alert alert) {
     for (AlertReceiver receiver : settings.receivers()) {
       NotificationScheduler notifier = Objects.requireNonNull(notifiers.get(receiver.name()));

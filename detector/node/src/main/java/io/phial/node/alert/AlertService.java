@@ -48,7 +48,7 @@ public final class AlertService {
   private final long steadyMillis;
   private final ClusterBackend cluster;
   private final HealthSurveyCollector survey;
-  private final AlertSender delivery;
+  private final AlertSender sender;
   private final AvailabilityQuery availability;
   private final Mutes mutes;
   private final LongSupplier eventCount;
@@ -65,7 +65,7 @@ public final class AlertService {
       HealthSurveyCollector survey,
       Mutes mutes,
       ReplicatedStore replicatedStore,
-      AlertSender delivery,
+      AlertSender sender,
       AvailabilityQuery availability,
       LongSupplier eventCount,
       MeterRegistry meters) {
@@ -75,7 +75,7 @@ public final class AlertService {
     this.cluster = cluster;
     this.survey = survey;
     this.mutes = mutes;
-    this.delivery = delivery;
+    this.sender = sender;
     this.availability = availability;
     this.eventCount = eventCount;
     evaluator =
@@ -83,7 +83,7 @@ public final class AlertService {
             selfId,
             steadyMillis,
             config.auth().isEnabled(),
-            delivery,
+            sender,
             replicatedStore,
             new NodePort());
     for (Alert.Kind kind : Alert.Kind.values()) {
@@ -95,7 +95,7 @@ public final class AlertService {
         .register(meters);
   }
 
-  /** Reads the facts and answers other nodes. Call before the store starts. */
+  /** Reads the facts and answers other nodes. Call before the view store starts. */
   public Future<?> load() {
     survey.serve(evaluator::onQuestion);
     NodeBus bus = cluster.bus();
@@ -153,7 +153,7 @@ public final class AlertService {
   public Future<List<AlertSender.TestResult>> test(Rights rights) {
     return timer < 0
         ? Future.failedFuture("the node is starting")
-        : delivery.test(prefix -> rights.admin() || rights.mayExpect(Mutes.scopeOf(prefix)));
+        : sender.test(prefix -> rights.admin() || rights.mayExpect(Mutes.scopeOf(prefix)));
   }
 
   /** Returns the open alerts that a caller may read, from this node's copy. */
@@ -172,7 +172,7 @@ public final class AlertService {
         rows.add(
             AlertsResponse.AlertJson.of(
                 alert,
-                delivery.notesOf(alert),
+                sender.notesOf(alert),
                 row,
                 toEpochMillis,
                 steadyMillis,
@@ -184,10 +184,11 @@ public final class AlertService {
   }
 
   /**
-   * Gives up on a client, a group, a fold or a node, as far as the caller may.
+   * Retires the alerts about a client, a group or a node, or a grouped alert, as far as the caller
+   * may.
    *
-   * @param name an id or a prefix; {@code *} is the fold without a prefix
-   * @return whether an alert stands for it
+   * @param name an id or a prefix; {@code *} is the grouped alert without a prefix
+   * @return whether an alert exists for it
    */
   public Future<Boolean> retire(String name, Rights rights) {
     Set<String> subjects = Set.of(name.equals("*") ? "" : name, name + "/");
@@ -207,7 +208,10 @@ public final class AlertService {
         : send(new Retirement(keys, client));
   }
 
-  /** Gives up on a node, but not on a client of that name. Returns whether it has an alert. */
+  /**
+   * Retires the alerts about a node, but not about a client of that name. Returns whether it has an
+   * alert.
+   */
   public Future<Boolean> retireNode(String id) {
     List<String> keys =
         evaluator.rows().stream()

@@ -36,9 +36,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps each alert as one fact, and what each receiver has heard of it as another. A fact gets a
- * new generation only when its alert opens for certain, or a receiver accepts news of it. So after
- * a partition, the side that spoke last wins, and the receiver believes what that side knows.
+ * Stores each alert as one fact, and what each receiver has heard of it as another. A fact gets a
+ * new generation only when its alert opens for certain, or a receiver accepts a notification of it.
+ * So after a partition, the side that notified last wins, and the receiver believes what that side
+ * knows.
  *
  * <p>Beginnings and ends are also history. Use it from one thread at a time.
  */
@@ -61,7 +62,7 @@ final class AlertStore {
 
   private static final int FAILED_RUNS_PER_STEP = 500;
 
-  /** The closed episodes of a key that are not told yet, and then the present one. */
+  /** The closed episodes of a key that await notification, and then the present one. */
   record Episodes(List<AlertTable.SavedAlert> rows) {
     Episodes {
       Objects.requireNonNull(rows, "rows");
@@ -249,7 +250,7 @@ final class AlertStore {
     return new Deliveries(Map.copyOf(told));
   }
 
-  /** Returns the hidden, open and closed alerts. */
+  /** Returns the pending, open and closed alerts. */
   List<AlertTable.SavedAlert> rows() {
     return alerts.values().stream()
         .flatMap(own -> own.rows.stream())
@@ -257,7 +258,9 @@ final class AlertStore {
         .toList();
   }
 
-  /** Whether one node has repeated an alert to a receiver, while another has told of its end. */
+  /**
+   * Whether one node has repeated an alert to a receiver, while another has sent its resolution.
+   */
   private boolean isClosedElsewhere(Alert alert) {
     boolean isRepeated = false;
     boolean isClosed = false;
@@ -362,7 +365,7 @@ final class AlertStore {
     for (var notice : progress.mentioned().entrySet()) {
       String name = String.join(" ", notice.getKey());
       if (!Objects.equals(nextHeard.get(name), heard.get(name))) {
-        // This node may have stood still since it spoke, while another one spoke again.
+        // This node may have stalled since it notified, while another one notified again.
         long sent = Math.min(nowMillis, notice.getValue());
         spoken.put(name, sent);
         news.merge(notice.getKey().get(1), sent, Math::max);
@@ -416,8 +419,9 @@ final class AlertStore {
   }
 
   /**
-   * News gets its time as the generation, and beats what this node had read by then. The time of
-   * the alerts does not jump when a node starts with a wrong clock, as the logical clock does.
+   * An update gets its time as the generation, and supersedes what this node had read by then. The
+   * time of the alerts does not jump when a node starts with a wrong clock, as the logical clock
+   * does.
    */
   private void write(Row.Text text, @Nullable Long news) {
     Row before = replicatedStore.fact(text.kind(), text.subject());

@@ -39,7 +39,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Asks all nodes what is wrong now, and answers that question for this node. Thread-safe. */
+/** Collects the health survey from all nodes, and supplies this node's part. Thread-safe. */
 public final class HealthSurveyCollector {
   private static final String OPERATION = "alert-survey";
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -72,7 +72,7 @@ public final class HealthSurveyCollector {
   private final Supplier<List<NodeProblem>> problems;
   private final NodeProblem.Ages ages = new NodeProblem.Ages();
 
-  /** Creates the survey without answering yet. */
+  /** Creates the collector without answering yet. */
   public HealthSurveyCollector(
       Vertx vertx,
       NodeConfig config,
@@ -108,7 +108,7 @@ public final class HealthSurveyCollector {
     return auth.controllerAccount().isEmpty() ? MachineWatch.NONE : MachineWatch.CONTROLLER;
   }
 
-  /** Answers other nodes. Call before the store starts. */
+  /** Answers other nodes. Call before the view store starts. */
   void serve(Consumer<Question> onQuestion) {
     bus.serve(
         OPERATION,
@@ -266,7 +266,7 @@ public final class HealthSurveyCollector {
             own.replaceWithin().toMillis());
   }
 
-  // During a mass death, these messages are too large for an event loop.
+  // During a mass failure, these messages are too large for an event loop.
   private <T> Future<T> decode(Buffer json, Class<T> type) {
     return vertx.executeBlocking(() -> Json.decode(json.getBytes(), type), false);
   }

@@ -34,12 +34,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Writes the request bodies of all formats. Clients choose their ids, reasons and payloads, so a
- * chat must treat those as plain characters.
+ * Writes the request bodies for all receiver formats. Clients choose their ids, reasons and
+ * payloads, so a chat must treat those as plain characters.
  *
  * @param page the URL of the live page, without a final slash
  * @param toEpochMillis what turns a time of the alerts into one of the wall clock
- * @param notes finds what an alert repeats of its expectation
+ * @param notes finds the annotations of an alert's expectation
  * @param lengths finds the {@link #length} of an alert's incident
  */
 record ReceiverMessages(
@@ -69,7 +69,7 @@ record ReceiverMessages(
   /** Shows as nothing, but keeps a chat from recognizing a mention or a link. */
   private static final String BREAK = "\u200b";
 
-  /** Creates messages without notes, in which an outage lasts as long as its alert. */
+  /** Creates messages without annotations, in which an outage lasts as long as its alert. */
   ReceiverMessages(String cluster, String page, long toEpochMillis) {
     this(
         cluster,
@@ -237,7 +237,9 @@ record ReceiverMessages(
     return Instant.ofEpochMilli(millis + toEpochMillis).toString();
   }
 
-  /** One piece of a notice's entry: 0 is its name, 1 its reason, and each further one a line. */
+  /**
+   * One piece of a notification's entry: 0 is its name, 1 its reason, and each further one a line.
+   */
   private record Piece(int notice, int number, String text) {}
 
   /** The pieces of one tenant that are still to be placed. */

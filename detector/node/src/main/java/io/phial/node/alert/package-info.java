@@ -1,3 +1,3 @@
-/** Surveys the cluster for alerts, and delivers their messages. */
+/** Surveys the cluster, evaluates and stores alerts, and sends their messages. */
 @org.jspecify.annotations.NullMarked
 package io.phial.node.alert;

@@ -10,7 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer of {@code /v1/alerts}.
+ * The response of {@code /v1/alerts}.
  *
  * @param partial true if the list may be out of date
  * @param alerts the open alerts, newest first
@@ -42,7 +42,7 @@ public record AlertsResponse(boolean partial, List<AlertJson> alerts) {
       @Nullable Long unknownMs,
       String description,
       String runbook) {
-    /** Converts what a caller may see of an alert, with the times of its row. */
+    /** Converts what a caller may see of an alert, with its saved times. */
     public static AlertJson of(
         Alert a,
         AlertAnnotations notes,

@@ -27,7 +27,7 @@ public final class BackupApi {
   private static final String CONTENT_TYPE = "application/gzip";
   private static final Logger LOG = LoggerFactory.getLogger(BackupApi.class);
 
-  /** Each holds on to the facts of its moment. */
+  /** Each backup retains a snapshot of the facts. */
   private static final int BACKUPS_MAX = 2;
 
   /** A disk or a reader that takes longer for one page ends the backup. */

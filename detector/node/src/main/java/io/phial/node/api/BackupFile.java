@@ -42,7 +42,7 @@ public final class BackupFile {
    * @param partial whether other nodes may have had rows that this one lacked
    * @param runningMillis of that node, which gives the ages of the rows
    * @param held the rows that it has had, including those that were replaced or pruned
-   * @param expired the spans that no longer have their removals
+   * @param expired the sequence ranges that no longer have their removals
    */
   public record Header(
       int version,

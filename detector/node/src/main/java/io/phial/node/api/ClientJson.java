@@ -108,13 +108,13 @@ public record ClientJson(
     }
   }
 
-  /** Checks the required fields, since a row may come from another node. */
+  /** Checks the required fields, since the value may come from another node. */
   public ClientJson {
     Objects.requireNonNull(id, "id");
     Objects.requireNonNull(verdict, "verdict");
   }
 
-  /** Creates a detailed row. */
+  /** Creates the JSON of a client with all details. */
   public static ClientJson of(
       ClientSnapshot client,
       String home,

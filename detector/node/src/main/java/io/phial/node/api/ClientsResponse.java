@@ -3,7 +3,7 @@ package io.phial.node.api;
 import java.util.List;
 
 /**
- * A page of clients.
+ * The response with a page of clients.
  *
  * @param total the number of matching clients across all pages
  * @param partial true if matching clients may be missing

@@ -10,7 +10,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which events a reader of the stream gets, and how much of the past.
+ * Selects the events that a reader of the stream gets, and how much of the past.
  *
  * @param since a Unix time in milliseconds, or null for the present
  * @param tail the number of shown events before that time, or null if the reader did not say

@@ -59,8 +59,8 @@ final class EventStreams {
   /** Answers a request with the stream. */
   void open(HttpServerRequest request, Map<String, String> parameters, Rights rights)
       throws Unreadable {
-    EventFilter window = EventFilter.of(parameters, rights);
-    Supplier<EventJournal.Start> start = start(request, parameters.get("after"), window);
+    EventFilter eventFilter = EventFilter.of(parameters, rights);
+    Supplier<EventJournal.Start> start = start(request, parameters.get("after"), eventFilter);
     HttpServerResponse response = request.response();
     response.putHeader("content-type", "text/event-stream");
     response.putHeader("cache-control", "no-store");
@@ -81,7 +81,7 @@ final class EventStreams {
     response.setChunked(true);
     EventSubscriber reader =
         new EventSubscriber(
-            vertx.getOrCreateContext(), response, journal, start, window, missed::increment);
+            vertx.getOrCreateContext(), response, journal, start, eventFilter, missed::increment);
     readers.add(reader);
     places.add(reader, rights.holder());
     // If the hold fails, the stream still works but may be evicted at the connection limit.
@@ -114,18 +114,19 @@ final class EventStreams {
    * reconnecting browser sends the header along with the original URL.
    */
   private Supplier<EventJournal.Start> start(
-      HttpServerRequest request, @Nullable String after, EventFilter window) throws Unreadable {
+      HttpServerRequest request, @Nullable String after, EventFilter eventFilter)
+      throws Unreadable {
     String lastId = request.getHeader("last-event-id");
     if (lastId != null && !lastId.isEmpty()) {
-      return () -> window.resume(journal, lastId);
+      return () -> eventFilter.resume(journal, lastId);
     }
     if (after == null) {
-      return () -> window.start(journal);
+      return () -> eventFilter.start(journal);
     }
     if (!journal.isId(after)) {
       throw new Unreadable("after", "an id of this stream, or 0 for all retained events", after);
     }
-    return () -> window.resume(journal, after);
+    return () -> eventFilter.resume(journal, after);
   }
 
   /** Ends every stream. */

@@ -29,14 +29,14 @@ final class EventSubscriber {
   private final AtomicBoolean isWoken = new AtomicBoolean();
   private final EventJournal.Subscription subscription;
   private final Supplier<EventJournal.Start> start;
-  private final EventFilter window;
+  private final EventFilter eventFilter;
   private long position;
   private long idPosition;
   private boolean hasBegun;
   private String lastId = "";
   private boolean isClosed;
 
-  /** Keeps hidden events from causing a write, which would show their time. */
+  /** Keeps filtered events from causing a write, which would show their time. */
   private boolean isIdDue = true;
 
   /**
@@ -50,9 +50,9 @@ final class EventSubscriber {
       HttpServerResponse response,
       EventJournal journal,
       Supplier<EventJournal.Start> start,
-      EventFilter window,
+      EventFilter eventFilter,
       LongConsumer onMissed) {
-    this.window = window;
+    this.eventFilter = eventFilter;
     this.context = context;
     this.response = response;
     this.journal = journal;
@@ -107,7 +107,7 @@ final class EventSubscriber {
       String text = text(page);
       position = page.next();
       if (text.isEmpty()) {
-        // Hidden events never fill the write queue, so give other work a turn.
+        // Filtered events never fill the write queue, so give other work a turn.
         wake();
         return;
       }
@@ -118,15 +118,15 @@ final class EventSubscriber {
 
   // Without an id, a reader that reconnects before its first event would lose events unnoticed.
   // After a gap, it would be told of the same gap again. After a burst, the last event's id has a
-  // clock from before the burst, which another node would replay or report as missed.
-  // A reader must also learn that it has passed hidden events before the journal drops them, or it
-  // would be told of a gap when it resumes.
+  // clock from before the burst, which another node would replay or report as missed. A reader must
+  // also learn that it has passed filtered events before the journal drops them, or it would be
+  // told of a gap when it resumes.
   private void writeIdIfChanged() {
     String id = journal.idAtEnd(position);
     if (id == null || (!isIdDue && position - idPosition <= journal.capacity() / 4)) {
       return;
     }
-    isIdDue = window.showsAll();
+    isIdDue = eventFilter.showsAll();
     idPosition = position;
     if (!id.equals(lastId)) {
       lastId = id;
@@ -141,7 +141,7 @@ final class EventSubscriber {
     }
     for (EventJournal.Item item : page.items()) {
       VerdictEvent event = item.event();
-      if (!window.shows(event)) {
+      if (!eventFilter.shows(event)) {
         continue;
       }
       lastId = item.id();
@@ -160,7 +160,7 @@ final class EventSubscriber {
       onMissed.accept(missed);
     }
     return "event: missed\ndata: {\"missed\":"
-        + (known && window.rights().mayReadAll() ? missed : "null")
+        + (known && eventFilter.rights().mayReadAll() ? missed : "null")
         + "}\n\n";
   }
 

@@ -47,7 +47,7 @@ public final class ExpectationsApi {
   private record Confirmed(Map<String, Object> fields, @Nullable ProbeTarget probe) {}
 
   private final Expectations table;
-  private final NodeRemoval goneNodes;
+  private final NodeRemoval nodeRemoval;
   private final Supplier<Future<ExpectationsResponse>> counts;
   private final ReportSink reports;
   private final String publicUrl;
@@ -60,14 +60,14 @@ public final class ExpectationsApi {
   public ExpectationsApi(
       Vertx vertx,
       Expectations table,
-      NodeRemoval goneNodes,
+      NodeRemoval nodeRemoval,
       Supplier<Future<ExpectationsResponse>> counts,
       ReportSink reports,
       NodeConfig config,
       BiFunction<String, Rights, Future<Boolean>> retireAlerts) {
     this.retireAlerts = retireAlerts;
     this.table = table;
-    this.goneNodes = goneNodes;
+    this.nodeRemoval = nodeRemoval;
     this.counts = counts;
     this.reports = reports;
     this.publicUrl = config.publicUrl();
@@ -102,7 +102,7 @@ public final class ExpectationsApi {
         "forget",
         (request, parameters, rights) -> {
           String id = BeatUrlParameters.id(Objects.requireNonNull(parameters.get("id")));
-          boolean isNode = rights.admin() && goneNodes.canDeclare(id);
+          boolean isNode = rights.admin() && nodeRemoval.canDeclare(id);
           answer(
               answers,
               request,
@@ -266,7 +266,7 @@ public final class ExpectationsApi {
 
   private Future<Outcome> endAlerts(
       String id, Rights rights, AdminWriter.Author author, boolean removed, boolean retired) {
-    if (!removed && !retired && rights.admin() && goneNodes.isLive(id)) {
+    if (!removed && !retired && rights.admin() && nodeRemoval.isLive(id)) {
       return Future.succeededFuture(
           new Outcome(409, "node " + id + " is ALIVE; only a silent node can be declared gone"));
     }
@@ -283,7 +283,7 @@ public final class ExpectationsApi {
 
   /** A client with the same id takes a second call. */
   private Future<Outcome> declareGone(HttpServerRequest request, String id, Rights rights) {
-    return goneNodes
+    return nodeRemoval
         .declare(id, AdminApi.author(request, rights).name())
         .onSuccess(alerted -> AdminApi.audit(request, rights, "declares node " + id + " gone"))
         .map(alerted -> forgotten(false, false, alerted, true));

@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer of {@code /v1/expectations}.
+ * The response of {@code /v1/expectations}.
  *
  * @param partial true if expectations or live clients may be missing
  * @param expectations sorted by id
@@ -53,7 +53,10 @@ public record ExpectationsResponse(boolean partial, List<ExpectationJson> expect
     }
   }
 
-  /** Returns the first rows whose ids have a prefix, and that are of a kind unless that is null. */
+  /**
+   * Returns the first expectations whose ids have a prefix, and that are of a kind unless that is
+   * null.
+   */
   ExpectationsResponse select(String prefix, @Nullable String kind, int limit) {
     Predicate<ExpectationJson> isWanted =
         row -> ClientIds.hasPrefix(row.id, prefix) && (kind == null || row.kind.equals(kind));

@@ -53,7 +53,7 @@ public record GroupsResponse(boolean partial, Group total, List<Group> groups, G
     }
   }
 
-  /** Adds up the answers of shards or nodes, and folds all but the worst groups into the rest. */
+  /** Adds up the answers of shards or nodes, and merges all but the worst groups into the rest. */
   public static GroupsResponse sum(Collection<GroupsResponse> parts, boolean partial, int limit) {
     Group none = new Group("", false, 0, Map.of());
     Group rest = none.plus(none);

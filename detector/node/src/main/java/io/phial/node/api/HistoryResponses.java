@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Builds the schemas {@code History} and {@code Availability}. */
+/** Builds the responses with the schemas {@code History} and {@code Availability}. */
 final class HistoryResponses {
   private static final int LISTED_MAX = 100;
 

@@ -105,11 +105,11 @@ public final class HttpApi {
     this.answers = new HttpResponses(vertx, meters, http.queryTimeout());
     OriginPolicy origins = new OriginPolicy(bind, http.corsOrigins(), this::pageOrigins);
     this.routes = new HttpRoutes(vertx, meters, answers, room, authenticator, false, origins);
-    CorsPolicy crossOrigin = new CorsPolicy(http.corsOrigins(), origins);
+    CorsPolicy corsPolicy = new CorsPolicy(http.corsOrigins(), origins);
     WebUiHandler page = new WebUiHandler(queries::nodeUrls, null);
     WebUiHandler securePage = new WebUiHandler(this::secureNodeUrls, null);
     pages = List.of(page, securePage);
-    routes.others(crossOrigin::take);
+    routes.others(corsPolicy::take);
     routes.others(request -> (request.isSSL() ? securePage : page).take(request));
     routes.add(
         "whoAmI",
@@ -172,8 +172,8 @@ public final class HttpApi {
     new MutesApi(mutes).addTo(routes, answers);
   }
 
-  /** Lets an administrator free the room of a prefix too. Call before starting. */
-  public void clearing(PrefixPurge clearing) {
+  /** Lets an administrator purge a prefix too. Call before starting. */
+  public void purge(PrefixPurge purge) {
     routes.add(
         "forgetAll",
         (request, parameters, rights) -> {
@@ -184,14 +184,14 @@ public final class HttpApi {
           ExpectationsApi.answer(
               answers,
               request,
-              clearing
+              purge
                   .clear(prefix, AdminApi.author(request, rights))
                   .onSuccess(done -> AdminApi.audit(request, rights, "forgets all of " + prefix))
                   .map(count -> new ExpectationsApi.Outcome(200, Map.of("removed", count))));
         });
   }
 
-  /** Lets sick pods ask to leave their Services too. Call before starting. */
+  /** Lets unhealthy pods ask to leave their Services too. Call before starting. */
   public void ejections(
       BiFunction<String, EjectionLimiter.State, Future<EjectionLimiter.Decision>> decider) {
     var queue = new FairQueue("requests for ejection", 16, 512);
@@ -230,8 +230,9 @@ public final class HttpApi {
                       new ExpectationsApi.Outcome(409, "this node checks no tokens"))
                   : table
                       .add(id, AdminApi.author(request, rights))
-                      .onSuccess(kept -> AdminApi.audit(request, rights, "revokes the token " + id))
-                      .map(kept -> new ExpectationsApi.Outcome(200, kept));
+                      .onSuccess(
+                          revocation -> AdminApi.audit(request, rights, "revokes the token " + id))
+                      .map(revocation -> new ExpectationsApi.Outcome(200, revocation));
           ExpectationsApi.answer(answers, request, outcome);
         });
   }

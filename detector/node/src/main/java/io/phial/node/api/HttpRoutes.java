@@ -316,7 +316,10 @@ final class HttpRoutes {
     };
   }
 
-  /** Lifts the limits for strangers from a request's connection, and applies those of a subject. */
+  /**
+   * Lifts the limits for unauthenticated callers from a request's connection, and applies those of
+   * a subject.
+   */
   void trust(HttpServerRequest request, String subject) {
     room.identified(request.connection(), subject);
     connections.trust(channelOf(request), subject);

@@ -54,11 +54,11 @@ public record NodeJson(
   }
 
   /**
-   * Creates a row for a node known only from before a restart.
+   * Describes a node known only from before a restart.
    *
    * @param state LEFT or DEAD if that was its saved state, otherwise UNKNOWN
    */
-  public static NodeJson remembered(NodeInfo node, String state, long incarnation) {
+  public static NodeJson ofSaved(NodeInfo node, String state, long incarnation) {
     return new NodeJson(
         node.id(),
         node.zone(),
@@ -74,7 +74,7 @@ public record NodeJson(
         "known from before the restart, not seen since");
   }
 
-  /** The row of a member that owns some slots. */
+  /** Describes a member that owns some slots. */
   public static NodeJson of(PeerStatus member, int slots) {
     return new NodeJson(
         member.node().id(),

@@ -10,7 +10,7 @@ import java.util.Optional;
  * complete on any thread. If it fails or exceeds {@code http.query-timeout}, the API returns 503.
  */
 public interface NodeQueries {
-  /** No node has listed a client, but it may exist. The API shows the message. */
+  /** No node has the client registered, but it may exist. The API shows the message. */
   final class UndecidedException extends Exception {
     private static final long serialVersionUID = 1;
 

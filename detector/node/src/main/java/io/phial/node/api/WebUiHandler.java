@@ -19,8 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the live page at {@code /} and its files under {@code /page/}. A worker thread reads each
- * file when it is first requested, so the page costs nothing until somebody opens it. Thread-safe.
+ * Serves the web UI (the live page) at {@code /} and its files under {@code /page/}. A worker
+ * thread reads each file when it is first requested, so the page costs nothing until somebody opens
+ * it. Thread-safe.
  */
 public final class WebUiHandler {
   static final Set<String> FILES =

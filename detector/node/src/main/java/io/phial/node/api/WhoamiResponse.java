@@ -4,7 +4,7 @@ import io.phial.node.auth.Rights;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The answer of {@code /v1/whoami}; see the schema {@code Caller}. */
+/** The response of {@code /v1/whoami}; see the schema {@code Caller}. */
 record WhoamiResponse(
     boolean open,
     String subject,

@@ -24,16 +24,17 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sign-ins of the page. Each is a fact, so it holds on every node and after a restart. The fact
- * has the user's tokens, encrypted with a key that only the cookie has. So a backup gives nobody a
- * token, and each request is checked like one that shows the token itself. Thread-safe.
+ * The sessions of signed-in browsers. Each is a fact, so it holds on every node and after a
+ * restart. The fact has the user's tokens, encrypted with a key that only the cookie has. So a
+ * backup gives nobody a token, and each request is checked like one that shows the token itself.
+ * Thread-safe.
  */
 final class BrowserSessions {
-  static final long LIFE_MILLIS_MAX = TimeUnit.DAYS.toMillis(30);
+  static final long LIFETIME_MILLIS_MAX = TimeUnit.DAYS.toMillis(30);
 
   private static final String KIND = StorageQuota.SESSION;
 
-  /** A further sign-in replaces the user's oldest, so that nobody can fill the memory. */
+  /** A further sign-in replaces the user's oldest, so that nobody can fill the replicated store. */
   private static final int PER_USER_MAX = 32;
 
   private static final int KEY_BYTES = 16;

@@ -95,7 +95,7 @@ public final class SignIn {
               long nowMillis = System.currentTimeMillis();
               long endMillis =
                   Math.min(
-                      nowMillis + BrowserSessions.LIFE_MILLIS_MAX,
+                      nowMillis + BrowserSessions.LIFETIME_MILLIS_MAX,
                       refreshToken.isEmpty() ? rights.expiresAtMillis() : Long.MAX_VALUE);
               Future<String> value =
                   sessions.open(

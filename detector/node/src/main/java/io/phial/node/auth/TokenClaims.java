@@ -42,7 +42,7 @@ final class TokenClaims {
     // A plain "admin" is too common a role to be meant for us.
     boolean admin = Boolean.TRUE.equals(named.getValue("admin")) || entries.contains("phial:admin");
     boolean probe = Boolean.TRUE.equals(named.getValue("probe")) || entries.contains("phial:probe");
-    // Anybody may get such a token, and it would lift the limits for strangers.
+    // Anybody may get such a token, and it would lift the limits for unauthenticated callers.
     require(
         isOwn || admin || beat.size() + read.size() + expect.size() > 0,
         "the token gives no rights: it has no entry such as beat:shop/ in auth.rights-claims "

@@ -178,7 +178,8 @@ public record Availability(
           last = states.lastEntry();
         }
       }
-      // A new owner may list a connection whose last beat is old, and then date its DEAD from that.
+      // A new owner may register a connection whose last beat is old, and then date its DEAD from
+      // that.
       boolean isProof = state == State.UP && !outcome.before().equals("UNKNOWN");
       boolean isRepeat =
           last != null

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 public final class FailedCheckRows {
   private FailedCheckRows() {}
 
-  /** Adds the unlisted failed checks of a service to the history. There must be some. */
+  /** Adds the unflushed failed checks of a service to the history. There must be some. */
   public static void append(ReplicatedStore replicatedStore, String id, SavedChecks checks) {
     List<Long> times = checks.unflushedMillis();
     long firstMillis = Collections.min(times);

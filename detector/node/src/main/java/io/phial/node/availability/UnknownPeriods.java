@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The times in which Phial could not tell whether clients were alive, from the rows of {@link
+ * The periods in which Phial could not tell whether clients were alive, from the rows of {@link
  * UptimeRecorder}. Times are Unix milliseconds. Immutable.
  */
 public final class UnknownPeriods {
@@ -27,7 +27,7 @@ public final class UnknownPeriods {
     PRUNED
   }
 
-  /** One such time, without its end. */
+  /** One such period, without its end. */
   public record Gap(long from, long to, Cause cause) {}
 
   /** What a row says about its node. */
@@ -105,7 +105,7 @@ public final class UnknownPeriods {
       if (claims.containsKey(Claim.LOST)) {
         return Cause.LOST;
       }
-      // A node that lives to report a blind time was running, even if it has not said so yet.
+      // A node that survives to report a blind time was running, even if it has not said so yet.
       isRunning = true;
       if (!claims.containsKey(Claim.OUT)) {
         isWatching = true;

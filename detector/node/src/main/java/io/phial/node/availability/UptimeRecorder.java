@@ -95,7 +95,7 @@ public final class UptimeRecorder {
   private long tickNanos;
 
   /**
-   * Creates the recorder. Do so before the memory loads.
+   * Creates the recorder. Do so before the replicated store loads.
    *
    * @param shards returns the blind times since its last call
    */
@@ -148,7 +148,7 @@ public final class UptimeRecorder {
     }
   }
 
-  /** Returns the rows that this node would write if it had to tell all until now. */
+  /** Returns the rows that this node would write to cover the time until now. */
   public synchronized List<Row> unwritten() {
     tick();
     List<Row> rows = new ArrayList<>();

@@ -29,12 +29,12 @@ import org.jspecify.annotations.Nullable;
 final class AuthenticatedBusTransport implements Transport {
   private static final int WAITING_MAX = 64;
 
-  private final PeerAuthenticator gate;
+  private final PeerAuthenticator authenticator;
   private final PeerAuthenticator.Waiting waiting;
 
-  AuthenticatedBusTransport(PeerAuthenticator gate) {
-    this.gate = gate;
-    this.waiting = gate.new Waiting(WAITING_MAX);
+  AuthenticatedBusTransport(PeerAuthenticator authenticator) {
+    this.authenticator = authenticator;
+    this.waiting = authenticator.new Waiting(WAITING_MAX);
   }
 
   @Override
@@ -83,15 +83,15 @@ final class AuthenticatedBusTransport implements Transport {
         ChannelHandlerContext context, SocketAddress to, SocketAddress from, ChannelPromise done) {
       Channel channel = context.channel();
       var peer = (InetSocketAddress) to;
-      byte[] greeting = gate.greeting(peer);
+      byte[] greeting = authenticator.greeting(peer);
       ProofReader reader =
           new ProofReader(channel) {
             @Override
             boolean onProof(byte[] answer) {
-              if (!gate.isAnswer(answer, greeting, peer.getAddress())) {
+              if (!authenticator.isAnswer(answer, greeting, peer.getAddress())) {
                 return false;
               }
-              send(channel, gate.answer(answer));
+              send(channel, authenticator.answer(answer));
               channel.pipeline().remove(this);
               return done.trySuccess();
             }
@@ -145,11 +145,12 @@ final class AuthenticatedBusTransport implements Transport {
     @Override
     boolean onProof(byte[] proof) {
       InetAddress from = connection.remoteAddress().getAddress();
-      if (answer == null && gate.isGreeting(proof, from, connection.localAddress().getPort())) {
-        answer = gate.answer(proof);
+      if (answer == null
+          && authenticator.isGreeting(proof, from, connection.localAddress().getPort())) {
+        answer = authenticator.answer(proof);
         send(connection, answer);
         return true;
-      } else if (answer != null && gate.isAnswer(proof, answer, from)) {
+      } else if (answer != null && authenticator.isAnswer(proof, answer, from)) {
         connection.pipeline().remove(this);
         return true;
       }

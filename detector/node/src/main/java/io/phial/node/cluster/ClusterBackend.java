@@ -17,15 +17,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The configured store and bus.
+ * The configured view store and bus.
  *
  * @param store view and records
  * @param bus rare messages between nodes
- * @param keys the gossip keys, which also encrypt the store and the bus; null for plain text
+ * @param keys the gossip keys, which also encrypt the view store and the bus; null for plain text
  */
 public record ClusterBackend(ViewStore store, NodeBus bus, @Nullable CurrentKeyRing keys) {
   /**
-   * Creates the store and the bus without opening them.
+   * Creates the view store and the bus without opening them.
    *
    * @param incarnation this node's gossip incarnation, read at each join
    * @param isKnown tests whether this node has heard from a gossip address

@@ -84,11 +84,11 @@ final class ClusterBus implements NodeBus {
     if (joined == null || bus == null || !joined.isRunning()) {
       return CompletableFuture.failedFuture(ClusterException.away(what));
     }
-    String life = joined.lifeOf(nodeId);
-    if (life == null) {
+    String sessionId = joined.sessionIdOf(nodeId);
+    if (sessionId == null) {
       return CompletableFuture.failedFuture(ClusterException.unknown(nodeId));
     }
-    return bus.request(nodeId, life, frame.encode(), timeout);
+    return bus.request(nodeId, sessionId, frame.encode(), timeout);
   }
 
   @Override
@@ -114,7 +114,7 @@ final class ClusterBus implements NodeBus {
     if (joined == null || bus == null) {
       meters.publicationsDropped.increment();
     } else {
-      bus.publish(joined.otherLives(), frame.encode());
+      bus.publish(joined.otherSessionIds(), frame.encode());
     }
   }
 }

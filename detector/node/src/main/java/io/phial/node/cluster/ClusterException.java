@@ -15,7 +15,7 @@ public final class ClusterException extends RuntimeException {
 
   /** The kind of failure. */
   public enum Reason {
-    /** This node is not connected to the store. The operation was not attempted. */
+    /** This node is not connected to the view store. The operation was not attempted. */
     AWAY(1),
     /** The operation timed out. A write may still have happened. */
     TIMEOUT(2),

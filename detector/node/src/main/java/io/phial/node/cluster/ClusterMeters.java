@@ -5,7 +5,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.common.MalformedFrameException.Kind;
 import io.phial.node.metrics.Counters;
 
-/** Metrics of the store and the bus, all prefixed {@code phial_cluster_}. Thread-safe. */
+/** Metrics of the view store and the bus, all prefixed {@code phial_cluster_}. Thread-safe. */
 final class ClusterMeters extends Counters {
   final Counter recordsMalformed = counter("records_malformed");
   final Counter membersEvicted = counter("members_evicted");

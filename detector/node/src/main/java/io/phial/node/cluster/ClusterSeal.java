@@ -24,7 +24,7 @@ final class ClusterSeal {
   private final @Nullable CurrentKeyRing keys;
   private final @Nullable ValueSeal values;
   private final BusSeal bus;
-  private final @Nullable PeerAuthenticator gate;
+  private final @Nullable PeerAuthenticator authenticator;
   private final String hazelcastName;
   private final AtomicBoolean warned = new AtomicBoolean();
   private volatile @Nullable View lastView;
@@ -38,7 +38,7 @@ final class ClusterSeal {
     this.keys = keys;
     this.values = keys == null ? null : new ValueSeal(clusterName, keys);
     this.bus = new BusSeal(keys == null ? null : new ValueSeal(clusterName, keys), meters);
-    this.gate =
+    this.authenticator =
         keys == null
             ? null
             : new PeerAuthenticator(new ValueSeal(clusterName, keys), advertisedAddress, meters);
@@ -47,8 +47,8 @@ final class ClusterSeal {
   }
 
   /** Null without keys. */
-  @Nullable PeerAuthenticator gate() {
-    return gate;
+  @Nullable PeerAuthenticator authenticator() {
+    return authenticator;
   }
 
   BusSeal bus() {

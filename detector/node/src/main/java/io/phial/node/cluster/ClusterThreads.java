@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The threads of the store and the bus. They keep Hazelcast's completions off default executors and
- * separate blocking from non-blocking work. Idle threads exit.
+ * The threads of the view store and the bus. They keep Hazelcast's completions off default
+ * executors and separate blocking from non-blocking work. Idle threads exit.
  *
  * @param worker short tasks such as completions and encoding; rejects tasks under overload
  * @param records writes timings one batch at a time; separate so that overload cannot stop it

@@ -20,19 +20,19 @@ final class HazelcastAuthenticator implements MemberSocketInterceptor {
   /** Each waiting connection blocks one of the 16 threads that also open outgoing connections. */
   private static final int WAITING_MAX = 6;
 
-  private final PeerAuthenticator gate;
+  private final PeerAuthenticator authenticator;
   private final PeerAuthenticator.Waiting silent;
 
-  /** These have greeted. Strangers, who cannot, must not displace them. */
+  /** These have greeted. Unauthenticated peers, who cannot, must not displace them. */
   private final PeerAuthenticator.Waiting greeted;
 
-  HazelcastAuthenticator(PeerAuthenticator gate) {
-    this.gate = gate;
-    this.silent = gate.new Waiting(WAITING_MAX);
-    this.greeted = gate.new Waiting(WAITING_MAX);
+  HazelcastAuthenticator(PeerAuthenticator authenticator) {
+    this.authenticator = authenticator;
+    this.silent = authenticator.new Waiting(WAITING_MAX);
+    this.greeted = authenticator.new Waiting(WAITING_MAX);
   }
 
-  /** Returns the extension through which a member finds this gate. */
+  /** Returns the extension through which a member finds this authenticator. */
   NodeExtension extension(Node member) {
     return new DefaultNodeExtension(member) {
       @Override
@@ -63,13 +63,13 @@ final class HazelcastAuthenticator implements MemberSocketInterceptor {
   }
 
   private boolean isToPeer(Socket socket) throws IOException {
-    byte[] greeting = gate.greeting((InetSocketAddress) socket.getRemoteSocketAddress());
+    byte[] greeting = authenticator.greeting((InetSocketAddress) socket.getRemoteSocketAddress());
     socket.getOutputStream().write(greeting);
     byte[] answer = read(socket);
-    if (answer.length == 0 || !gate.isAnswer(answer, greeting, socket.getInetAddress())) {
+    if (answer.length == 0 || !authenticator.isAnswer(answer, greeting, socket.getInetAddress())) {
       return false;
     }
-    socket.getOutputStream().write(gate.answer(answer));
+    socket.getOutputStream().write(authenticator.answer(answer));
     return true;
   }
 
@@ -88,13 +88,13 @@ final class HazelcastAuthenticator implements MemberSocketInterceptor {
     InetAddress from = socket.getInetAddress();
     byte[] greeting = await(socket, silent);
     // Nodes test the port without sending anything, which deserves no warning.
-    if (greeting.length == 0 || !gate.isGreeting(greeting, from, socket.getLocalPort())) {
+    if (greeting.length == 0 || !authenticator.isGreeting(greeting, from, socket.getLocalPort())) {
       return false;
     }
-    byte[] answer = gate.answer(greeting);
+    byte[] answer = authenticator.answer(greeting);
     socket.getOutputStream().write(answer);
     byte[] last = await(socket, greeted);
-    return last.length > 0 && gate.isAnswer(last, answer, from);
+    return last.length > 0 && authenticator.isAnswer(last, answer, from);
   }
 
   private static byte[] await(Socket socket, PeerAuthenticator.Waiting waiting) throws IOException {

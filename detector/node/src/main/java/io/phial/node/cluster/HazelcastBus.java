@@ -35,8 +35,9 @@ final class HazelcastBus {
   private final Context context;
   private final AtomicInteger publishing = new AtomicInteger();
 
-  HazelcastBus(String life, Vertx vertx, BusSeal seal, BusHandlers handlers, ClusterMeters meters) {
-    this.ownAddress = NODE + life;
+  HazelcastBus(
+      String sessionId, Vertx vertx, BusSeal seal, BusHandlers handlers, ClusterMeters meters) {
+    this.ownAddress = NODE + sessionId;
     this.seal = seal;
     this.handlers = handlers;
     this.meters = meters;
@@ -45,7 +46,7 @@ final class HazelcastBus {
   }
 
   /** Returns the id of the session that has an address. */
-  static String lifeOf(String address) {
+  static String sessionIdOf(String address) {
     return address.substring(NODE.length());
   }
 
@@ -55,10 +56,11 @@ final class HazelcastBus {
   }
 
   /** Sends a request to another node. The result completes on any thread. */
-  CompletableFuture<Buffer> request(String nodeId, String life, Buffer frame, Duration timeout) {
+  CompletableFuture<Buffer> request(
+      String nodeId, String sessionId, Buffer frame, Duration timeout) {
     CompletableFuture<Buffer> answer = new CompletableFuture<>();
     DeliveryOptions delivery = new DeliveryOptions().setSendTimeout(timeout.toMillis());
-    String address = NODE + life;
+    String address = NODE + sessionId;
     onLoop(
         () -> {
           Buffer question = seal.seal(address, frame);
@@ -99,7 +101,7 @@ final class HazelcastBus {
   }
 
   /** Publishes a frame to some sessions. Drops and counts it if too many are in flight. */
-  void publish(List<String> lives, Buffer frame) {
+  void publish(List<String> sessionIds, Buffer frame) {
     if (publishing.get() >= BusHandlers.REQUESTS_MAX) {
       meters.publicationsDropped.increment();
       return;
@@ -118,7 +120,7 @@ final class HazelcastBus {
         () -> {
           Buffer sealed = seal.seal(TOPICS, frame);
           Future.join(
-                  lives.stream()
+                  sessionIds.stream()
                       .map(it -> vertx.eventBus().sender(NODE + it).write(sealed))
                       .toList())
               .onComplete(all -> written.complete(null), written::completeExceptionally);

@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The shared store and the bus, on Hazelcast. Runs a separate clustered Vert.x, so that it can
- * leave and rejoin without affecting the node's sockets.
+ * The view store and the bus, on Hazelcast. Runs a separate clustered Vert.x, so that it can leave
+ * and rejoin without affecting the node's sockets.
  *
  * <p>Gossip decides membership: {@link #memberDead} evicts a member. A node that was declared dead
  * must {@link #rejoin}, or its Hazelcast member would evict healthy peers after a pause. If
@@ -45,10 +45,10 @@ import org.slf4j.LoggerFactory;
 public final class HazelcastCluster implements ViewStore {
   private static final Logger LOG = LoggerFactory.getLogger(HazelcastCluster.class);
 
-  /** The time between two probes of the store. */
+  /** The time between two polls of the view store. */
   public static final long PROBE_MILLIS = 1_500;
 
-  /** An idle store answers only the probes, and one of them may be late. */
+  /** An idle view store answers only the polls, and one of them may be late. */
   public static final long USABLE_SILENCE_NANOS = 2 * PROBE_MILLIS * Nanos.MILLI;
 
   private static final long REOPEN_SECONDS = 3;
@@ -85,7 +85,7 @@ public final class HazelcastCluster implements ViewStore {
   private @Nullable CompletableFuture<Void> rejoining;
 
   /**
-   * Creates the store. Call {@link #start} to join.
+   * Creates the view store. Call {@link #start} to join.
    *
    * @param options checked settings
    * @param incarnation this node's gossip incarnation, read at each join on any thread
@@ -129,11 +129,11 @@ public final class HazelcastCluster implements ViewStore {
             .timer()
             .scheduleWithFixedDelay(probe::turn, PROBE_MILLIS, PROBE_MILLIS, TimeUnit.MILLISECONDS);
     // Each attempt has its timeouts. Over a slow network, a new process would do no better.
-    return FutureAdapters.toCaller(inLife("start", FOREVER, this::openUntilJoined));
+    return FutureAdapters.toCaller(onLifecycleThread("start", FOREVER, this::openUntilJoined));
   }
 
   /** Queues a step on the lifecycle thread. The future completes with it or times out. */
-  private CompletableFuture<Void> inLife(String what, Duration timeout, Runnable step) {
+  private CompletableFuture<Void> onLifecycleThread(String what, Duration timeout, Runnable step) {
     try {
       return FutureAdapters.within(
           what, timeout, CompletableFuture.runAsync(step, threads.life()), threads.worker());
@@ -288,7 +288,7 @@ public final class HazelcastCluster implements ViewStore {
     link = null;
     state = State.AWAY;
     rejoining =
-        inLife(
+        onLifecycleThread(
             "rejoin",
             options.startTimeout(),
             () -> {
@@ -298,9 +298,7 @@ public final class HazelcastCluster implements ViewStore {
     return rejoining;
   }
 
-  /**
-   * Runs on the lifecycle thread. A start fails only for a cause that no new attempt would mend.
-   */
+  /** Runs on the lifecycle thread. A start fails only for a cause that no new attempt would fix. */
   private void openUntilJoined() {
     while (link == null) {
       try {
@@ -337,7 +335,7 @@ public final class HazelcastCluster implements ViewStore {
       return Future.succeededFuture();
     }
     CompletableFuture<Void> stopped =
-        inLife("stop", Duration.ofSeconds(STOP_SECONDS_MAX), this::close);
+        onLifecycleThread("stop", Duration.ofSeconds(STOP_SECONDS_MAX), this::close);
     return FutureAdapters.toCaller(stopped.whenComplete((none, failure) -> threads.shutdown()));
   }
 

@@ -54,15 +54,15 @@ final class HazelcastInvoker {
       ExecutorService executor,
       Function<HazelcastSession, CompletionStage<R>> operation,
       Function<R, T> result) {
-    HazelcastSession life = joined.get();
-    if (life == null) {
+    HazelcastSession session = joined.get();
+    if (session == null) {
       return Future.failedFuture(ClusterException.away(what));
     }
     // The call serialises data and may wait for Hazelcast's locks, so keep it off this thread.
     CompletionStage<R> stage;
     try {
       stage =
-          CompletableFuture.supplyAsync(() -> operation.apply(life), executor)
+          CompletableFuture.supplyAsync(() -> operation.apply(session), executor)
               .thenCompose(Function.identity());
     } catch (RejectedExecutionException e) {
       stage =

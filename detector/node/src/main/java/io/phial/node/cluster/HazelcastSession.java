@@ -67,7 +67,7 @@ final class HazelcastSession {
       ClusterSeal seal,
       ViewChangeNotifier hints,
       Consumer<HazelcastSession> onLost) {
-    HazelcastInstance hazelcast = PeerJoiner.start(config, isPeer, seal.gate());
+    HazelcastInstance hazelcast = PeerJoiner.start(config, isPeer, seal.authenticator());
     LifecycleService lifecycle = hazelcast.getLifecycleService();
     try {
       HazelcastSession link = new HazelcastSession(hazelcast);
@@ -99,9 +99,9 @@ final class HazelcastSession {
     long seconds = options.startTimeout().toSeconds();
     try {
       var builder = Vertx.builder().with(vertxOptions(options)).withClusterManager(manager);
-      PeerAuthenticator gate = seal.gate();
-      if (gate != null) {
-        builder.withTransport(new AuthenticatedBusTransport(gate));
+      PeerAuthenticator authenticator = seal.authenticator();
+      if (authenticator != null) {
+        builder.withTransport(new AuthenticatedBusTransport(authenticator));
       }
       vertx =
           await(
@@ -185,21 +185,21 @@ final class HazelcastSession {
   }
 
   /** Returns the id of a node's newest session, or null if it is not a member. Never blocks. */
-  @Nullable String lifeOf(String nodeId) {
-    String life = null;
+  @Nullable String sessionIdOf(String nodeId) {
+    String sessionId = null;
     for (Member member : hazelcast.getCluster().getMembers()) {
       if (nodeId.equals(member.getAttribute(HazelcastSettings.NODE_ATTRIBUTE))) {
-        life = member.getAttribute(HazelcastSettings.LIFE_ATTRIBUTE);
+        sessionId = member.getAttribute(HazelcastSettings.SESSION_ID_ATTRIBUTE);
       }
     }
-    return life;
+    return sessionId;
   }
 
   /** Returns the ids of the other members' sessions. Never blocks. */
-  List<String> otherLives() {
+  List<String> otherSessionIds() {
     return cluster.getMembers().stream()
         .filter(member -> !member.localMember())
-        .map(member -> member.getAttribute(HazelcastSettings.LIFE_ATTRIBUTE))
+        .map(member -> member.getAttribute(HazelcastSettings.SESSION_ID_ATTRIBUTE))
         .toList();
   }
 

@@ -32,7 +32,7 @@ final class HazelcastSettings {
   static final String INCARNATION_ATTRIBUTE = "phial.incarnation";
 
   /** The node id used by vertx-hazelcast; unique per session. */
-  static final String LIFE_ATTRIBUTE = "__vertx.nodeId";
+  static final String SESSION_ID_ATTRIBUTE = "__vertx.nodeId";
 
   /** The port of a member's bus, or 0 if it picks a free one. */
   static final String BUS_PORT_ATTRIBUTE = "phial.bus-port";
@@ -51,16 +51,16 @@ final class HazelcastSettings {
       ViewChangeNotifier hints,
       HazelcastSeedResolver names) {
     Config config = new Config();
-    String life = UUID.randomUUID().toString();
+    String sessionId = UUID.randomUUID().toString();
     // By default the instance and its threads are named after the cluster, whose name contains a
     // secret.
-    config.setClusterName(seal.hazelcastName()).setInstanceName(options.nodeId() + "-" + life);
+    config.setClusterName(seal.hazelcastName()).setInstanceName(options.nodeId() + "-" + sessionId);
     config
         .getMemberAttributeConfig()
         .setAttribute(NODE_ATTRIBUTE, options.nodeId())
         .setAttribute(INCARNATION_ATTRIBUTE, Long.toString(incarnation))
         .setAttribute(BUS_PORT_ATTRIBUTE, Integer.toString(options.busPort()))
-        .setAttribute(LIFE_ATTRIBUTE, life);
+        .setAttribute(SESSION_ID_ATTRIBUTE, sessionId);
     network(config, options, names);
     config
         .getAdvancedNetworkConfig()
@@ -69,7 +69,7 @@ final class HazelcastSettings {
         .forEach(
             port ->
                 port.setSocketInterceptorConfig(
-                    new SocketInterceptorConfig().setEnabled(seal.gate() != null)));
+                    new SocketInterceptorConfig().setEnabled(seal.authenticator() != null)));
     serialization(config);
     maps(config, hints);
     properties(config, options);

@@ -17,7 +17,7 @@ public interface NodeBus {
     Future<Buffer> handle(Buffer request);
   }
 
-  /** Registers the handler of an operation. Call before the store starts. */
+  /** Registers the handler of an operation. Call before the view store starts. */
   void serve(String operation, Handler handler);
 
   /** Sends a request to a node. Fails on timeout or if the node is unknown. */
@@ -31,6 +31,6 @@ public interface NodeBus {
     publish(topic, body);
   }
 
-  /** Listens to a topic; call before the store starts. */
+  /** Listens to a topic; call before the view store starts. */
   void listen(String topic, Consumer<Buffer> listener);
 }

@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
  * <p>A connection starts with three proofs, each an empty sealed message with a new nonce:
  *
  * <ol>
- *   <li>The caller greets. The greeting holds only for the advertised address that it calls, so a
- *       stranger at that address cannot pass it on to another node.
+ *   <li>The caller greets. The greeting holds only for the advertised address that it calls, so an
+ *       impostor at that address cannot pass it on to another node.
  *   <li>The called node answers the greeting's nonce. Until then the caller sends nothing else.
  *   <li>The caller answers that answer, so a recorded greeting gets nobody in.
  * </ol>

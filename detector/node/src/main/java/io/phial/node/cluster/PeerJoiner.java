@@ -55,16 +55,18 @@ final class PeerJoiner extends DiscoveryJoiner {
 
   /** Starts a member and blocks until it has joined or founded the cluster. */
   static HazelcastInstance start(
-      Config config, Predicate<InetSocketAddress> isPeer, @Nullable PeerAuthenticator gate) {
+      Config config,
+      Predicate<InetSocketAddress> isPeer,
+      @Nullable PeerAuthenticator authenticator) {
     return HazelcastInstanceFactory.newHazelcastInstance(
         config,
         config.getInstanceName(),
         new DefaultNodeContext() {
           @Override
           public NodeExtension createNodeExtension(Node starting) {
-            return gate == null
+            return authenticator == null
                 ? super.createNodeExtension(starting)
-                : new HazelcastAuthenticator(gate).extension(starting);
+                : new HazelcastAuthenticator(authenticator).extension(starting);
           }
 
           @Override

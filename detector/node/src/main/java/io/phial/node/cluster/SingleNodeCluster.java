@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The in-memory store and bus of a single node. Uses no Hazelcast, threads or ports.
+ * The in-memory view store and bus of a single node. Uses no Hazelcast, threads or ports.
  *
  * <p>No other node can take over, so it keeps no timings.
  */
@@ -24,7 +24,7 @@ public final class SingleNodeCluster implements ViewStore {
   private volatile boolean running;
 
   /**
-   * Creates the store.
+   * Creates the view store.
    *
    * @param nodeId this node's id
    * @param vertx the node's Vert.x; handlers, listeners and hints run on a context of it

@@ -43,20 +43,21 @@ final class SingleThreadClusterManager extends HazelcastClusterManager {
   /** Reads the node from the address, which names it. */
   @Override
   public void getRegistrations(String address, Completable<List<RegistrationInfo>> promise) {
-    promise.succeed(List.of(new RegistrationInfo(HazelcastBus.lifeOf(address), 0, false)));
+    promise.succeed(List.of(new RegistrationInfo(HazelcastBus.sessionIdOf(address), 0, false)));
   }
 
   /** Reads the member list, unless the node's port was still unknown when it joined. */
   @Override
-  public void getNodeInfo(String life, Completable<NodeInfo> promise) {
+  public void getNodeInfo(String sessionId, Completable<NodeInfo> promise) {
     for (Member member : getHazelcastInstance().getCluster().getMembers()) {
       int port = Integer.parseInt(member.getAttribute(HazelcastSettings.BUS_PORT_ATTRIBUTE));
-      if (port != 0 && life.equals(member.getAttribute(HazelcastSettings.LIFE_ATTRIBUTE))) {
+      if (port != 0
+          && sessionId.equals(member.getAttribute(HazelcastSettings.SESSION_ID_ATTRIBUTE))) {
         promise.succeed(new NodeInfo(member.getAddress().getHost(), port, null));
         return;
       }
     }
-    super.getNodeInfo(life, promise);
+    super.getNodeInfo(sessionId, promise);
   }
 
   @Override

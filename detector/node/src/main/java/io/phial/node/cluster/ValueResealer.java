@@ -30,7 +30,7 @@ final class ValueResealer {
   private final ClusterSeal seal;
   private final ClusterThreads threads;
   private final Supplier<@Nullable HazelcastSession> joined;
-  private @Nullable HazelcastSession life;
+  private @Nullable HazelcastSession lastSession;
   private volatile @Nullable KeyRing ring;
   private volatile int clean;
   private volatile int found;
@@ -75,9 +75,9 @@ final class ValueResealer {
 
   private void pass(KeyRing now, HazelcastSession here) {
     try {
-      if (!Objects.equals(now, ring) || here != life) {
+      if (!Objects.equals(now, ring) || here != lastSession) {
         clean = 0;
-        life = here;
+        lastSession = here;
         ring = now;
       }
       found = renew(here.view()) + renew(here.timings());

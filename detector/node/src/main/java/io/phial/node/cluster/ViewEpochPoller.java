@@ -3,8 +3,8 @@ package io.phial.node.cluster;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Polls the view's epoch, a cheap way to learn whether the store responds and the view changed. One
- * probe runs at a time.
+ * Polls the view's epoch, a cheap way to learn whether the view store responds and the view
+ * changed. One poll runs at a time.
  */
 final class ViewEpochPoller {
   private final HazelcastInvoker operations;

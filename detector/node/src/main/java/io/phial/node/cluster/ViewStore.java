@@ -7,17 +7,17 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The shared store, which holds the view and the timings of services. It is slow, so beats never
- * wait for it.
+ * The view store, which holds the view and the timings of services. It is slow, so beats never wait
+ * for it.
  *
  * <p>Thread-safe and non-blocking. Futures complete within the operation timeout, on the caller's
- * Vert.x context if there is one. They fail while the store is unavailable.
+ * Vert.x context if there is one. They fail while the view store is unavailable.
  */
 public interface ViewStore extends TimingStore {
-  /** Returned by {@link #viewEpoch} before the first probe and after a failed one. */
+  /** Returned by {@link #viewEpoch} before the first poll and after a failed one. */
   long EPOCH_UNKNOWN = -1;
 
-  /** Joins the cluster; completes when the store can be used. */
+  /** Joins the cluster; completes when the view store can be used. */
   Future<Void> start();
 
   /** The current view; empty before the first one was written. */
@@ -25,7 +25,7 @@ public interface ViewStore extends TimingStore {
 
   /**
    * Returns the cached epoch of the stored view, 0 if there is no view, or {@link #EPOCH_UNKNOWN}.
-   * The value is less than two seconds old while the store responds.
+   * The value is less than two seconds old while the view store responds.
    */
   long viewEpoch();
 
@@ -41,8 +41,8 @@ public interface ViewStore extends TimingStore {
   void onViewHint(Runnable hint);
 
   /**
-   * Evicts a node that gossip declared dead. If the node has already restarted and joined the store
-   * again, the new member stays.
+   * Evicts a node that gossip declared dead. If the node has already restarted and joined the view
+   * store again, the new member stays.
    *
    * @param incarnation the last incarnation of the dead node
    */
@@ -54,10 +54,10 @@ public interface ViewStore extends TimingStore {
   /** Leaves the cluster permanently. */
   Future<Void> stop();
 
-  /** Returns the number of store members, including this node; 0 while unavailable. */
+  /** Returns the number of view store members, including this node; 0 while unavailable. */
   int members();
 
-  /** Returns the ids of the store members, including this node; empty while unavailable. */
+  /** Returns the ids of the view store's members, including this node; empty while unavailable. */
   default Set<String> memberIds() {
     return Set.of();
   }

@@ -4,13 +4,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What the alerts about an expectation repeat for the person on call. Each text may be empty.
+ * The annotations that an expectation adds to its alerts, for the person on call. Each text may be
+ * empty.
  *
  * @param description one line of at most 200 characters
  * @param runbook an http or https URL of at most 500 characters
  */
 public record AlertAnnotations(String description, String runbook) {
-  /** No notes. */
+  /** No annotations. */
   public static final AlertAnnotations NONE = new AlertAnnotations("", "");
 
   /** Throws {@link IllegalArgumentException} with a message for the user if a value is invalid. */

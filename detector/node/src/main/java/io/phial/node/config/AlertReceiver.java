@@ -12,7 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A server that hears of alerts. {@link #toString} hides the secrets of its URL and headers.
+ * A server that receives alerts. {@link #toString} hides the secrets of its URL and headers.
  * Immutable.
  *
  * @param prefix of the ids that it hears about; empty for all, and for Phial's own problems

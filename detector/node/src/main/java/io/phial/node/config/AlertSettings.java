@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who hears of alerts. Immutable.
+ * The settings for sending alerts. Immutable.
  *
  * @param remind how often a chat is reminded of open alerts; zero for never
  * @param pageUrl where messages link to; empty for the sending node's own page

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a controller says about an expectation that it keeps up to date.
+ * The status that a controller reports for an expectation that it keeps up to date.
  *
  * @param controller its id as a client
  * @param live a group's live members, if they send no beats themselves; otherwise -1

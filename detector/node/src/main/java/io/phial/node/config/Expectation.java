@@ -141,7 +141,7 @@ public record Expectation(
   }
 
   /**
-   * Completes the options of a change with what it keeps. The notes, a probe's URL and {@code
+   * Completes the options of a change with what it keeps. The annotations, a probe's URL and {@code
    * post-only} stay until they are given again. A schedule or a probe stays whole unless one of its
    * options is given. A probe's secrets stay while its origin does, or whoever may change the URL
    * could have them sent anywhere. A controller gives all options each time.

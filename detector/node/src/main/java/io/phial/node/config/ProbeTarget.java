@@ -19,7 +19,7 @@ import java.util.Set;
  * @param status the HTTP status of a success, 100 to 599, or 0 for any 2xx
  * @param text what an HTTP answer must contain; may be empty
  * @param secrets the headers that an HTTP probe sends to the origin of its URL, and to no other
- * @param warnBefore how long before its end a certificate raises a warning; zero for never
+ * @param warnBefore how long before its expiry a certificate raises a warning; zero for never
  * @param usesProxy whether an HTTP probe goes through the proxy of the settings
  */
 public record ProbeTarget(

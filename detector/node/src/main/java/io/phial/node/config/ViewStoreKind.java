@@ -2,7 +2,7 @@ package io.phial.node.config;
 
 /** Where the shared view lives. */
 public enum ViewStoreKind {
-  /** Uses Hazelcast if {@code join} is set, and the embedded store otherwise. */
+  /** Uses Hazelcast if {@code join} is set, and the embedded view store otherwise. */
   AUTO,
   /** Shares the view between nodes through Hazelcast. */
   HAZELCAST,

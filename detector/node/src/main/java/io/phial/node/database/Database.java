@@ -33,7 +33,7 @@ public final class Database {
   private static final long LOSS_SHOWN_HOURS = 24;
   private static final long CLOSE_SECONDS_MAX = 2;
 
-  /** Statements that run on the database's thread. */
+  /** SQL statements that run on the database's thread. */
   @FunctionalInterface
   interface Work<T> {
     T run(Connection connection) throws SQLException;
@@ -156,7 +156,7 @@ public final class Database {
   public void onLoss(String cause, int rows) {
     String loss = rows == 0 ? cause : cause + " (rows lost: " + rows + ")";
     String problem = "this node could not restore all its saved state at its start: " + loss;
-    // A restore that waits for the store reads the same rows again.
+    // A restore that waits for the view store reads the same rows again.
     if (problems.put(loss, problem) == null) {
       lost.increment(rows);
       LOG.warn(problem);

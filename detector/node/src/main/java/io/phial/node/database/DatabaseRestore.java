@@ -54,7 +54,7 @@ public final class DatabaseRestore {
       DatabaseFile file = DatabaseFile.open(workshop, damage -> {});
       try {
         fill(file, origin, rows);
-        // Closing would do this too, but without a word if the disk is full.
+        // Closing would do this too, but silently if the disk is full.
         file.checkpoint();
       } finally {
         file.connection().close();

@@ -32,7 +32,7 @@ public final class HistoryPruner {
   static final Database.Work<RetentionWatermarks> GO_ON = HistoryPruner::keptSince;
 
   /**
-   * Writes and questions wait for a step, so it deletes or looks up only this many rows more than
+   * Writes and queries wait for a step, so it deletes or looks up only this many rows more than
    * were written since the step before it.
    */
   private static final int ROWS_PER_CUT = 2_000;

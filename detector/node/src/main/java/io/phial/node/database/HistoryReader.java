@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What availability needs of the history. Times are Unix milliseconds. No method blocks. */
+/**
+ * Reads the parts of the history that availability needs. Times are Unix milliseconds. No method
+ * blocks.
+ */
 public interface HistoryReader {
   /** The kind of the rows with failed checks. The time of each is that of its last one. */
   String CHECKS = "checks";

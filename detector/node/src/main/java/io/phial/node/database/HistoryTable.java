@@ -16,15 +16,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers questions from the table {@code history}. They share one thread with the writes, so each
- * does bounded work, and a write waits for at most one large question. Thread-safe; no method
- * blocks. Times are Unix milliseconds, and results complete on any thread.
+ * Runs queries on the table {@code history}. They share one thread with the writes, so each does
+ * bounded work, and a write waits for at most one large query. Thread-safe; no method blocks. Times
+ * are Unix milliseconds, and results complete on any thread.
  */
 public final class HistoryTable implements HistoryReader {
-  /** The most clients whose verdicts one question may read. */
+  /** The most clients whose verdicts one query may read. */
   public static final int CLIENTS_MAX = 10_000;
 
-  /** The most verdicts that one question may read. */
+  /** The most verdicts that one query may read. */
   public static final int VERDICTS_MAX = 200_000;
 
   /** A row of failed checks counts as this many verdicts. */
@@ -84,7 +84,7 @@ public final class HistoryTable implements HistoryReader {
    */
   public record Page(List<Row> rows, @Nullable Position next) {}
 
-  /** A question needs more rows than the limits allow. The message is for the caller. */
+  /** A query needs more rows than the limits allow. The message is for the caller. */
   public static final class TooLargeException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -96,7 +96,7 @@ public final class HistoryTable implements HistoryReader {
   private final Database database;
   private final Supplier<RetentionWatermarks> keptSince;
 
-  /** This object's lock guards it. The callers bound how many questions wait. */
+  /** This object's lock guards it. The callers bound how many queries wait. */
   private Future<?> lastQuestion = Future.succeededFuture();
 
   /** Creates a reader of a database, given what says how far that has been pruned. */
@@ -116,7 +116,7 @@ public final class HistoryTable implements HistoryReader {
         () -> read(asked -> new HistorySearch(asked, search).run(), new Page(List.of(), null)));
   }
 
-  /** It waits for no other question. */
+  /** It waits for no other query. */
   @Override
   public Future<List<Row>> latest(String kind, String subject, int count) {
     String query =
@@ -125,7 +125,7 @@ public final class HistoryTable implements HistoryReader {
     return read(asked -> asked.list(SqliteDisk::row, query, kind, subject, count), List.of());
   }
 
-  /** It shares the turn of the next question, so that both wait for the same write. */
+  /** It shares the turn of the next query, so that both wait for the same write. */
   @Override
   public Future<List<Row>> between(String kind, long fromMillis, long toMillis, int countMax) {
     String query =

@@ -4,7 +4,7 @@ import io.phial.protocol.ClientIds;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A set of ids, in a form that an index can search. Immutable. */
+/** A set of ids, as ranges that an index can search. Immutable. */
 public record IdRanges(List<IdRanges.Range> ranges) {
   /** Every id, and the empty text. */
   public static final IdRanges ALL = ofPrefixes(List.of("*"));

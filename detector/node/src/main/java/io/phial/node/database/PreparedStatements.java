@@ -11,7 +11,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The statements of one question or transaction, each prepared once. Use it only on the database's
+ * The SQL statements of one query or transaction, each prepared once. Use it only on the database's
  * thread.
  */
 final class PreparedStatements implements AutoCloseable {

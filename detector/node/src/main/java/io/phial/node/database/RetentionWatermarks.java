@@ -4,7 +4,8 @@ import io.phial.protocol.ClientIds;
 import java.util.Map;
 
 /**
- * The Unix times in milliseconds before which history may have been pruned. Immutable.
+ * The watermarks of retention: Unix times in milliseconds before which history may have been
+ * pruned. Immutable.
  *
  * @param allMillis for every tenant, or 0
  * @param byTenant for those that have lost more

@@ -25,8 +25,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tables {@code facts}, {@code history}, {@code services}, {@code timings}, {@code spans} and
- * {@code process}. Thread-safe; no method blocks. Results complete on the caller's context.
+ * The replicated store's disk in SQLite: the tables {@code facts}, {@code history}, {@code
+ * services}, {@code timings}, {@code spans} and {@code process}. Thread-safe; no method blocks.
+ * Results complete on the caller's context.
  */
 public final class SqliteDisk implements Disk, TimingStore {
   /** About what the facts need, on the disk and in the heap. */

@@ -27,7 +27,7 @@ public interface Loop {
     return 0;
   }
 
-  /** Runs a task on the thread again and again, with this pause before each run. */
+  /** Runs a task on the thread again and again, with this pause before each call. */
   default void every(long millis, Runnable task) {
     later(
         millis,

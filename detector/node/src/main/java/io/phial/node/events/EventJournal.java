@@ -99,7 +99,8 @@ public final class EventJournal {
   public record Page(long missed, List<Item> items, long next) {}
 
   private final @Nullable Entry[] ring;
-  private final String life = Long.toString(ThreadLocalRandom.current().nextLong() >>> 16, RADIX);
+  private final String journalId =
+      Long.toString(ThreadLocalRandom.current().nextLong() >>> 16, RADIX);
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
   /** Events that have come before the load. They follow the loaded ones. */
@@ -193,18 +194,18 @@ public final class EventJournal {
         && event.to().equals(nodes.put(event.id(), event.to()));
   }
 
-  private void keep(Entry kept) {
+  private void keep(Entry entry) {
     if (position - oldest == ring.length) {
-      Entry gone = kept(oldest++);
+      Entry gone = entry(oldest++);
       newest.remove(gone.event.id(), gone);
       overwrittenClock = Math.max(overwrittenClock, gone.addedClock - 1);
       overwritten++;
     }
-    if (kept.event.kind() == VerdictEvent.Kind.CLIENT && !kept.late) {
-      newest.put(kept.event.id(), kept);
+    if (entry.event.kind() == VerdictEvent.Kind.CLIENT && !entry.late) {
+      newest.put(entry.event.id(), entry);
     }
-    addedClock = Math.max(addedClock, kept.addedClock);
-    ring[index(position++)] = kept;
+    addedClock = Math.max(addedClock, entry.addedClock);
+    ring[index(position++)] = entry;
   }
 
   /** Notes that the journal has all events that any node had at this clock. */
@@ -226,8 +227,8 @@ public final class EventJournal {
 
   /** Returns the newest event about a client, or null. */
   synchronized @Nullable VerdictEvent newestAbout(String id) {
-    Entry kept = newest.get(id);
-    return kept == null ? null : kept.event;
+    Entry entry = newest.get(id);
+    return entry == null ? null : entry.event;
   }
 
   /**
@@ -241,7 +242,7 @@ public final class EventJournal {
             (VerdictEvent it) -> it.atEpochMillis() > nowMillis ? 0 : it.atEpochMillis());
     Map<String, VerdictEvent> last = new HashMap<>();
     LongStream.range(oldest, position)
-        .mapToObj(at -> kept(at).event)
+        .mapToObj(at -> entry(at).event)
         .filter(event -> event.kind() == VerdictEvent.Kind.CLIENT)
         .forEach(event -> last.merge(event.id(), event, BinaryOperator.maxBy(byTime)));
     return last;
@@ -263,7 +264,7 @@ public final class EventJournal {
   }
 
   private String id(long clock, long at) {
-    return Long.toString(clock, RADIX) + "-" + life + "-" + Long.toString(at, RADIX);
+    return Long.toString(clock, RADIX) + "-" + journalId + "-" + Long.toString(at, RADIX);
   }
 
   /** Whether the text is a well-formed id, or "0" for all retained events. */
@@ -278,13 +279,13 @@ public final class EventJournal {
       return new Start(oldest, lastId.equals("0") ? overwritten : Start.UNKNOWN);
     }
     long told = Long.parseLong(id.group(3), RADIX);
-    if (life.equals(id.group(2)) && told < position) {
+    if (journalId.equals(id.group(2)) && told < position) {
       // The read reports any missed events.
       return new Start(told + 1, 0);
     }
     long clock = Long.parseLong(id.group(1), RADIX);
     long start = position;
-    while (start > oldest && kept(start - 1).addedClock > clock) {
+    while (start > oldest && entry(start - 1).addedClock > clock) {
       start--;
     }
     return new Start(start, clock > Math.max(unsureClock, overwrittenClock) ? 0 : Start.UNKNOWN);
@@ -300,7 +301,7 @@ public final class EventJournal {
   public synchronized long skipOlder(long from, long epochMillis) {
     long next = from;
     for (long at = Math.max(from, oldest); at < position; at++) {
-      if (kept(at).event.atEpochMillis() >= epochMillis) {
+      if (entry(at).event.atEpochMillis() >= epochMillis) {
         break;
       }
       next = at + 1;
@@ -313,7 +314,7 @@ public final class EventJournal {
       long from, long until, long wantedMax, Predicate<VerdictEvent> wanted) {
     long found = 0;
     for (long at = Math.min(until, position) - 1; at >= Math.max(from, oldest); at--) {
-      if (wanted.test(kept(at).event) && ++found > wantedMax) {
+      if (wanted.test(entry(at).event) && ++found > wantedMax) {
         return at + 1;
       }
     }
@@ -330,8 +331,8 @@ public final class EventJournal {
     long missed = at - begin;
     List<Item> items = new ArrayList<>();
     for (; at < position && items.size() < max; at++) {
-      Entry kept = kept(at);
-      items.add(new Item(id(kept.completeClock, at), kept.event, kept.late));
+      Entry entry = entry(at);
+      items.add(new Item(id(entry.completeClock, at), entry.event, entry.late));
     }
     return new Page(missed, items, at);
   }
@@ -342,7 +343,7 @@ public final class EventJournal {
     return () -> listeners.remove(listener);
   }
 
-  private Entry kept(long at) {
+  private Entry entry(long at) {
     return Objects.requireNonNull(ring[index(at)]);
   }
 

@@ -5,9 +5,9 @@ package io.phial.node.events;
  * key that identifies duplicates.
  *
  * @param judge the node that decided the event
- * @param life a number for each start of that node
- * @param number sequence number within the run, from 1; negative for events sent only to local
- *     readers
+ * @param life identifies the incarnation of that node
+ * @param number sequence number within the incarnation, from 1; negative for events sent only to
+ *     local readers
  * @param epoch the epoch of that node's view
  * @param partial true if that node could not reach all nodes of its view, so others may know better
  */

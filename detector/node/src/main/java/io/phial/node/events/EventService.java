@@ -30,7 +30,7 @@ import java.util.function.Supplier;
  * Writes this node's verdicts to the history, and passes those of all nodes to the {@link
  * EventJournal}. The simulator runs it too. Thread-safe.
  *
- * <p>A client's owner has the last word. After a partition or a pause, the newest event about a
+ * <p>A client's owner is authoritative. After a partition or a pause, the newest event about a
  * client may be that of a node that no longer judged it. The owner then publishes its verdict
  * again.
  */
@@ -41,7 +41,7 @@ public final class EventService {
   /** Readers wait this long for the other nodes' history, and as long again for the disk. */
   private static final long LOAD_MILLIS_MAX = 3_000;
 
-  /** A row from longer before this process is no news, however late it comes. */
+  /** A row from longer before this process raises no event, however late it comes. */
   private static final long NEWS_MILLIS_MAX = TimeUnit.MINUTES.toMillis(10);
 
   /** Slots, records and events need a few seconds to reach their owners. */
@@ -54,7 +54,7 @@ public final class EventService {
   public interface Owners {
     /** Work for a shard's thread. */
     interface Task {
-      /** Does it. */
+      /** Runs the work. */
       void run(Owner owner, HealthEvaluator health, long nowNanos);
     }
 
@@ -67,17 +67,17 @@ public final class EventService {
   private final SlotOwners slots;
   private final EventJournal journal;
   private final AtomicLong sightings = new AtomicLong();
-  private final long life;
+  private final long startMillis;
 
   private volatile boolean isCheckDue;
 
-  // Only the memory's loop uses these.
+  // Only the replicated store's loop uses these.
   private int wholeTicks;
   private long checkedEpoch;
   private long wholeSinceClock;
 
   /**
-   * Creates the service. Do so before the memory loads.
+   * Creates the service. Do so before the replicated store loads.
    *
    * @param gossip the nodes that share clients with this one
    * @param capacity of the journal
@@ -90,7 +90,7 @@ public final class EventService {
     this.replicatedStore = replicatedStore;
     this.gossip = gossip;
     this.slots = slots;
-    life = replicatedStore.epochMillis();
+    startMillis = replicatedStore.epochMillis();
     journal = new EventJournal(capacity);
     replicatedStore.listen(this::onRows);
     slots.rejoinsWhile(replicatedStore::isRejoining);
@@ -101,7 +101,7 @@ public final class EventService {
     return journal;
   }
 
-  /** Loads the journal and starts its timers. Call it once the memory has started. */
+  /** Loads the journal and starts its timers. Call it once the replicated store has started. */
   public void start(Owners owners) {
     long startClock = replicatedStore.clock();
     long endNanos = replicatedStore.loop().nowNanos() + LOAD_MILLIS_MAX * MILLI;
@@ -220,7 +220,7 @@ public final class EventService {
   VerdictEvent unwritten(VerdictEvent event) {
     long number = -sightings.incrementAndGet();
     return event.withOrigin(
-        new EventOrigin(slots.selfId(), life, number, slots.epoch(), isPartial(false)));
+        new EventOrigin(slots.selfId(), startMillis, number, slots.epoch(), isPartial(false)));
   }
 
   /** Notes that this node was declared dead, so the others may lack its events. */

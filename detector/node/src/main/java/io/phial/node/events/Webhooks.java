@@ -16,7 +16,7 @@ import java.util.SplittableRandom;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
-/** Runs one {@link Webhook} for each URL, on the memory's loop. */
+/** Runs one {@link Webhook} for each URL, on the replicated store's loop. */
 public record Webhooks(
     EventService events,
     ReplicatedStore replicatedStore,

@@ -40,7 +40,7 @@ public final class GossipService implements MembershipSource {
 
   private static final long JOIN_CHECK_MILLIS = 5_000;
 
-  /** Gossip's snapshot, and the same with the majority of the remembered nodes. */
+  /** Gossip's snapshot, and the same with the majority of the quorum members. */
   private record Counted(GossipLoop.Snapshot heard, GossipLoop.Snapshot result) {}
 
   private final Vertx vertx;
@@ -67,7 +67,7 @@ public final class GossipService implements MembershipSource {
   /**
    * Opens the gossip port.
    *
-   * @param lastIncarnation of this node's previous run; 0 when unknown
+   * @param lastIncarnation of this node's previous incarnation; 0 when unknown
    * @param keys null when gossip is not sealed
    */
   public Future<Void> open(
@@ -92,9 +92,9 @@ public final class GossipService implements MembershipSource {
     return StartException.naming(setting, port, vertx.deployVerticle(opening)).mapEmpty();
   }
 
-  /** Looks for other nodes at the configured addresses and at those of the previous run. */
-  public Future<Void> discover(List<Endpoint> remembered) {
-    List<Endpoint> known = isEmbedded() ? List.of() : remembered;
+  /** Looks for other nodes at the configured addresses and at those of the previous incarnation. */
+  public Future<Void> discover(List<Endpoint> saved) {
+    List<Endpoint> known = isEmbedded() ? List.of() : saved;
     Future<Void> found = opened().discover(union(seedNames.numeric(), known), seedNames.hasNames());
     if (seedNames.hasNames()) {
       seedNames.follow(vertx, seeds -> opened().seeds(union(seeds, known)));
@@ -119,7 +119,7 @@ public final class GossipService implements MembershipSource {
    * Joins the cluster.
    *
    * @param majority corrects the majority in a snapshot
-   * @param hazelcastMembers the ids of the nodes that share the store; empty without Hazelcast
+   * @param hazelcastMembers the ids of the nodes that share the view store; empty without Hazelcast
    */
   public void join(
       UnaryOperator<GossipLoop.Snapshot> majority, Supplier<Set<String>> hazelcastMembers) {
@@ -132,7 +132,7 @@ public final class GossipService implements MembershipSource {
     peerPorts = PeerPortCheck.start(vertx, id, this::heard);
   }
 
-  /** Declares a silent node DEAD on an operator's word. */
+  /** Declares a silent node DEAD at an operator's request. */
   public void declareGone(String id) {
     opened().declareGone(id, "an operator has declared it gone");
   }

@@ -25,7 +25,7 @@ final class HazelcastSplitCheck {
   /**
    * Creates the check.
    *
-   * @param storeMembers ids of the nodes that share the store; empty if it is unavailable or
+   * @param storeMembers ids of the nodes that share the view store; empty if it is unavailable or
    *     embedded
    */
   HazelcastSplitCheck(

@@ -37,7 +37,7 @@ public final class PeerPortCheck {
   /** How often a port is tried while it works. */
   private static final long REST_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-  /** A node that rejoins the store closes its ports for a while. */
+  /** A node that rejoins the view store closes its ports for a while. */
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private record Port(String node, String setting, Endpoint address) {}

@@ -5,9 +5,9 @@ import io.phial.common.TokenBucket;
 import java.util.function.Function;
 
 /**
- * The message rates of one protocol's trusted connections. Each connection has enough for one
- * client, so a fleet of any size may share a token. What a connection sends beyond that comes out
- * of its subject's allowance. Confined to the protocol's event loop.
+ * Limits the message rates of one protocol's trusted connections. Each connection has enough for
+ * one client, so a fleet of any size may share a token. What a connection sends beyond that comes
+ * out of its subject's allowance. Confined to the protocol's event loop.
  */
 final class CallerRateLimits {
   // Only subjects with a fast connection get an entry. The least recently used one goes first.
@@ -29,7 +29,7 @@ final class CallerRateLimits {
     return new CallerRateLimits(128, 1_000, 1_000, throttled);
   }
 
-  /** For HTTP, where a few connections of a proxy may carry the storm of a whole fleet. */
+  /** For HTTP, where a few connections of a proxy may carry the burst of a whole fleet. */
   static CallerRateLimits ofRequests(Counter throttled) {
     return new CallerRateLimits(25, 5_000, 50_000, throttled);
   }

@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A connection that represents one client, and reports its end exactly once. Whatever it writes
- * after a statement waits until the statement is confirmed. If it is not, that output is discarded
- * and {@link #onRefused} is called. So report first, and write the acknowledgement afterwards.
+ * after a durable report waits until the durable report is confirmed. If it is not, that output is
+ * discarded and {@link #onRefused} is called. So report first, and write the acknowledgement
+ * afterwards.
  */
 public abstract class ClientConnection extends NettyConnection
     implements ConnectionListener, ConnectionTimingWheel.Item {
@@ -143,7 +144,7 @@ public abstract class ClientConnection extends NettyConnection
     }
   }
 
-  /** Returns whether output waits for a statement. */
+  /** Returns whether output waits for a durable report. */
   protected final boolean isHolding() {
     return OrderedReplies.of(channel()) != null;
   }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Access control for the connections of one protocol. A connection stays under the limits of an
  * {@link UntrustedPool} until it has shown a right, and under those of {@link CallerRateLimits}
  * afterwards. On an open node, the guard admits everybody and only paces TLS handshakes, because a
- * storm of them would block the loop for seconds. Confined to the protocol's event loop.
+ * burst of them would block the loop for seconds. Confined to the protocol's event loop.
  */
 public final class ConnectionGuard {
   // Setting up TLS takes longer, so those ports accept in smaller batches.
@@ -92,7 +92,8 @@ public final class ConnectionGuard {
     this.tlsWeight = tlsWeight;
     this.files = OpenFileBudget.of(vertx);
     this.untrustedMax = (int) Math.max(8, Math.min(connectionsMax / 4, files.clientsMax() / 8));
-    // In a storm, thousands of good clients have connected but not sent their tokens yet.
+    // In a burst of connections, thousands of good clients have connected but not sent their tokens
+    // yet.
     LongSupplier room =
         () -> Math.max(untrustedMax, Math.min(connectionsMax / 4, files.clientsLeft()));
     this.pool = new UntrustedPool(room, Runtime.getRuntime().maxMemory() / 32, expelled, backlog);

@@ -77,7 +77,7 @@ public abstract class ConnectionIngress<
   private final ConnectionGroup<C> connections = new ConnectionGroup<>();
   private final ConnectionTimingWheel<C> rounds = new ConnectionTimingWheel<>(System.nanoTime());
   // In arrival order, so a sweep can stop at the first one that is not due.
-  private final Map<NettyConnection, UnnamedConnection> strangers = new LinkedHashMap<>();
+  private final Map<NettyConnection, UnnamedConnection> unnamedConnections = new LinkedHashMap<>();
   private @Nullable Context context;
   private @Nullable Channel plain;
   private @Nullable NetServer secure;
@@ -278,7 +278,7 @@ public abstract class ConnectionIngress<
     } else {
       plain.close().addListener(done -> plainClosed.complete());
     }
-    List.copyOf(strangers.keySet()).forEach(NettyConnection::cut);
+    List.copyOf(unnamedConnections.keySet()).forEach(NettyConnection::cut);
     connections.all().forEach(NettyConnection::cut);
     Future<Void> secureClosed = secure == null ? Future.succeededFuture() : secure.close();
     return Future.join(plainClosed.future(), secureClosed).mapEmpty();
@@ -302,37 +302,37 @@ public abstract class ConnectionIngress<
   public final void ended(C connection) {
     counters.connectionsClosed.increment();
     connections.remove(connection);
-    strangers.remove(connection);
+    unnamedConnections.remove(connection);
   }
 
   /** Expels a connection unless it is removed in time. The time must be the same for all. */
   protected final void addStranger(NettyConnection connection, long nanos, Runnable expel) {
-    strangers.put(connection, new UnnamedConnection(System.nanoTime() + nanos, expel));
+    unnamedConnections.put(connection, new UnnamedConnection(System.nanoTime() + nanos, expel));
     turns.begin();
   }
 
   /** Called when a connection has named its client, or has closed before that. */
   public final void removeStranger(NettyConnection connection) {
-    strangers.remove(connection);
+    unnamedConnections.remove(connection);
   }
 
   /** Returns how many connections have yet to name their client. */
-  protected final int strangers() {
-    return strangers.size();
+  protected final int unnamedConnections() {
+    return unnamedConnections.size();
   }
 
   private boolean turn() {
     long nowNanos = System.nanoTime();
-    while (!strangers.isEmpty()) {
-      Iterator<UnnamedConnection> oldest = strangers.values().iterator();
-      UnnamedConnection stranger = oldest.next();
-      if (nowNanos - stranger.dueNanos() < 0) {
+    while (!unnamedConnections.isEmpty()) {
+      Iterator<UnnamedConnection> oldest = unnamedConnections.values().iterator();
+      UnnamedConnection unnamed = oldest.next();
+      if (nowNanos - unnamed.dueNanos() < 0) {
         break;
       }
       oldest.remove();
-      stranger.expel().run();
+      unnamed.expel().run();
     }
-    return rounds.turn(nowNanos) || !strangers.isEmpty();
+    return rounds.turn(nowNanos) || !unnamedConnections.isEmpty();
   }
 
   /** Whether a new connection is over the limit. Untrusted ones have a limit of their own. */

@@ -31,10 +31,10 @@ public final class IngressCounters extends Counters {
   /** Accepted registrations. */
   public final Counter registrations = counter("registrations");
 
-  /** Registrations that were rejected, and statements that were not confirmed. */
+  /** Registrations that were rejected, and durable reports that were not confirmed. */
   public final Counter refused = counter("refused");
 
-  /** Hellos and statements dropped because too many were waiting. Their clients retry. */
+  /** Hellos and durable reports dropped because too many were waiting. Their clients retry. */
   public final Counter dropped = counter("dropped");
 
   /** Hellos answered by a challenge. */

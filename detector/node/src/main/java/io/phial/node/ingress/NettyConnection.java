@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
   // How long a client gets to read the remaining output of a closing connection.
   private static final long CLOSING_MILLIS_MAX = 5_000;
-  // How long held output may wait for the reply to a statement.
+  // How long held output may wait for the reply to a durable report.
   private static final long HELD_MILLIS_MAX = Router.CONFIRMATION_NANOS / Nanos.MILLI;
   // The name of the handler that Vert.x installs on accepted connections.
   private static final String SOCKET = "handler";

@@ -15,11 +15,11 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a connection's output behind its unconfirmed statements, so that replies keep their order.
- * It is in the pipeline only while a statement waits. Confined to its event loop.
+ * Keeps a connection's replies in order, by holding its output behind unconfirmed durable reports.
+ * It is in the pipeline only while a durable report waits. Confined to its event loop.
  */
 final class OrderedReplies extends ChannelDuplexHandler {
-  /** Limit on the statements and messages that wait. */
+  /** Limit on the durable reports and messages that wait. */
   static final int ENTRIES_MAX = 256;
 
   private static final int RETRY_MILLIS = 500;
@@ -27,7 +27,7 @@ final class OrderedReplies extends ChannelDuplexHandler {
   private record Message(Object content, ChannelPromise promise) {}
 
   private record PendingReply(Future<Reply> reply, boolean isGoodbye) {
-    /** Returns why the statement must not be acknowledged, or null. Needs the reply. */
+    /** Returns why the durable report must not be acknowledged, or null. Needs the reply. */
     @Nullable Refused refusal() {
       Reply result = reply.result();
       boolean isGone = result == Reply.Status.REPLACED || result == Reply.Status.UNKNOWN;
@@ -50,12 +50,14 @@ final class OrderedReplies extends ChannelDuplexHandler {
     this.connection = connection;
   }
 
-  /** Returns the channel's held output, or null if no statement waits. */
+  /** Returns the channel's held output, or null if no durable report waits. */
   static @Nullable OrderedReplies of(Channel channel) {
     return channel.pipeline().get(OrderedReplies.class);
   }
 
-  /** Holds all further output until the reply confirms the statement, or refuses the client. */
+  /**
+   * Holds all further output until the reply confirms the durable report, or refuses the client.
+   */
   static void await(ClientConnection connection, Future<Reply> reply, boolean isGoodbye) {
     ChannelPipeline pipeline = connection.channel().pipeline();
     ChannelHandlerContext last = pipeline.context(connection);
@@ -73,7 +75,7 @@ final class OrderedReplies extends ChannelDuplexHandler {
     reply.onComplete(done -> connection.later(held::sendConfirmed));
   }
 
-  /** Closes a channel whose input has ended, as soon as no statement waits. */
+  /** Closes a channel whose input has ended, as soon as no durable report waits. */
   static void closeWhenSent(Channel channel) {
     OrderedReplies held = of(channel);
     if (held == null) {

@@ -30,7 +30,7 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
   // These two allow 32 beats per second.
   private static final int BYTES_PER_SECOND = 4_096;
   private static final int READ_BYTES_MIN = 128;
-  // Keeps a turn short, also if the input is a run of tiny TLS records.
+  // Keeps a turn short, also if the input is a series of tiny TLS records.
   private static final int TURN_BYTES_MAX = 2_048;
   // Netty keeps reading after the peer has closed, even if it was told to stop.
   private static final int HELD_BYTES_MAX = 131_072;

@@ -141,7 +141,7 @@ final class UntrustedPool {
     long sizeMax = connectionsMax.getAsLong();
     while (size > sizeMax || bytes.total() > bytesMax) {
       var group = size > sizeMax ? largestFirst.first() : bySource.get(bytes.largest());
-      // If a storm always evicted the oldest, no handshake would ever finish.
+      // If a burst always evicted the oldest, no handshake would ever finish.
       expel(Objects.requireNonNull(group).first().isInProgress() ? group.last() : group.first());
     }
   }

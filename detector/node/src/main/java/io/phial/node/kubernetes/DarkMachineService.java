@@ -96,7 +96,7 @@ public final class DarkMachineService implements HealthSurveyCollector.Machines 
     this.reports = reports;
   }
 
-  /** Starts to watch. Call before the store starts. */
+  /** Starts to watch. Call before the view store starts. */
   public void start() {
     if (config.auth().machineAccount().isEmpty()) {
       return;

@@ -25,8 +25,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Takes the requests of sick pods to the one node that decides on {@link EjectionLimiter}: that
- * with the lowest id on the side of the majority. Thread-safe.
+ * Takes the requests of unhealthy pods to the one node that runs the {@link EjectionLimiter}: the
+ * one with the lowest id on the side of the majority. Thread-safe.
  */
 public final class EjectionService {
   private static final String OPERATION = "ejection";
@@ -63,7 +63,7 @@ public final class EjectionService {
     this.expectations = expectations;
   }
 
-  /** Answers other nodes. Call before the store starts. */
+  /** Answers other nodes. Call before the view store starts. */
   public void serve() {
     bus.serve(
         OPERATION,

@@ -62,7 +62,7 @@ public final class KeysJob {
         System.out.println("the keys are ready");
         return;
       } catch (IOException e) {
-        // The role may not be in effect yet, or another run has just created the same Secret.
+        // The role may not be in effect yet, or another instance has just created the same Secret.
         System.err.println(e.getMessage());
         Thread.sleep(RETRY_MILLIS);
       } catch (GeneralSecurityException e) {

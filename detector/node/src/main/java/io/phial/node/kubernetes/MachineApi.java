@@ -36,8 +36,7 @@ final class MachineApi {
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /**
-   * A Node object. It has been ready and in use, by Kubernetes' own account, for {@code
-   * readyMillis}.
+   * A Node object. It has been ready and in use, according to Kubernetes, for {@code readyMillis}.
    */
   record Machine(InetSocketAddress kubelet, long readyMillis) {}
 

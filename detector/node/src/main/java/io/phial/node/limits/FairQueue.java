@@ -16,13 +16,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs callers' work in a few places, and lets a bounded amount wait. A <i>holder</i> is a tenant,
- * or the address of a stranger. No holder can keep another out:
+ * Runs callers' work with limited concurrency (a few <i>places</i>), and lets a bounded amount
+ * wait. A <i>holder</i> is a tenant, or the address of an unauthenticated caller. No holder can
+ * keep another out:
  *
  * <ul>
  *   <li>It gets at most three quarters of the places that the others leave.
  *   <li>A free place goes to the holder that has the fewest.
- *   <li>When too much waits, the holder with the longest line loses its newest work.
+ *   <li>When too much waits, the holder with the longest queue loses its newest work.
  * </ul>
  *
  * <p>Thread-safe. Work that had to wait begins on the thread that has completed other work.

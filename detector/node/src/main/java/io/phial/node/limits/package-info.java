@@ -1,2 +1,2 @@
-/** Shares the places for which callers wait. */
+/** Shares limited concurrency fairly among callers. */
 package io.phial.node.limits;

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * dead host long after its name has moved. Thread-safe.
  */
 public final class OutboundHttp {
-  /** The way that a request takes. */
+  /** The route that a request takes. */
   public enum Route {
     DIRECT,
     /** Through the proxy that the settings name for the URL, if there is one. */

@@ -17,8 +17,8 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Posts to a URL that may hold a secret. Each request has its own connection and follows no
- * redirect. Thread-safe.
+ * The HTTP client of one receiver. It posts to a URL that may hold a secret. Each request has its
+ * own connection and follows no redirect. Thread-safe.
  */
 public final class ReceiverClient {
   private static final long RETRY_AFTER_MILLIS_MAX = Nanos.HOUR / Nanos.MILLI;
@@ -42,7 +42,7 @@ public final class ReceiverClient {
   }
 
   /**
-   * Creates a receiver without connecting.
+   * Creates the client without connecting.
    *
    * @param timeout for each request, with its lookup
    */

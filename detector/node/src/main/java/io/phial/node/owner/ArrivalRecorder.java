@@ -31,10 +31,10 @@ import org.slf4j.LoggerFactory;
  * its own. Thread-safe.
  *
  * <p>A client's sequence restarts at 0 whenever the silence before a beat says nothing about the
- * network, for example after a restart or a dropped row. The reader then does not judge that gap.
+ * network, for example after a restart or a dropped line. The reader then does not judge that gap.
  */
 public final class ArrivalRecorder implements ArrivalListener {
-  /** Keeps the file below the 4 million rows that the reader can sort. */
+  /** Keeps the file below the 4 million lines that the reader can sort. */
   public static final long BYTES_MAX = 80_000_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(ArrivalRecorder.class);
@@ -80,7 +80,7 @@ public final class ArrivalRecorder implements ArrivalListener {
     }
   }
 
-  /** A crash or a full disk can leave half a row, which would spoil the next one. */
+  /** A crash or a full disk can leave half a line, which would spoil the next one. */
   private static void dropUnfinishedRow(Path file) throws IOException {
     try (RandomAccessFile rows = new RandomAccessFile(file.toFile(), "rw")) {
       byte[] tail = new byte[(int) Math.min(ROW_BYTES_MAX, rows.length())];
@@ -146,7 +146,7 @@ public final class ArrivalRecorder implements ArrivalListener {
     long sequence =
         goesOn ? Objects.requireNonNull(before).sequence() + Math.max(1, beat.beats()) : 0;
     latest.put(beat.id(), new Written(sequence, beat.nowNanos()));
-    // A comma would end the field, and a leading # would make the row a comment.
+    // A comma would end the field, and a leading # would make the line a comment.
     String client = beat.id().replace("%", "%25").replace(",", "%2C").replace("#", "%23");
     BigDecimal millis = BigDecimal.valueOf((epochOffsetNanos + beat.nowNanos()) / 1_000, 3);
     write(out, client + "," + sequence + ",," + millis.toPlainString() + "\n");

@@ -113,18 +113,20 @@ final class ClientQuotas {
     private short[] tags = new short[0];
     private short[] sizes = new short[0];
 
-    /** The tag for the next client. A client that does not pass {@link #list} is taken over. */
+    /** The tag for the next client. A client that does not pass {@link #register} is taken over. */
     private int nextTag = TAKEN_OVER;
 
     private ShardQuotas() {}
 
     /**
-     * Runs a step that adds a client if it is new, or returns why not. An id that the shard lists
-     * is never refused, because it would then become DEAD. What it can declare is bounded.
+     * Runs a step that adds a client if it is new, or returns why not. An id that is already
+     * registered is never refused, because it would then become DEAD. What it can declare is
+     * bounded.
      *
      * @param returning true if it may come from another node, which lets it use the reserve
      */
-    @Nullable Refused list(Shard shard, String id, Caller caller, boolean returning, Runnable add) {
+    @Nullable Refused register(
+        Shard shard, String id, Caller caller, boolean returning, Runnable add) {
       if (shard.rowOf(id) == Shard.NONE) {
         String holder = caller.equals(Caller.BROKER) ? caller.address() : ClientIds.tenant(id);
         int tag = counter(holder) | (returning ? TAKEN_OVER : 0);

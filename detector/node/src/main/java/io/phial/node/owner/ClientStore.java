@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Saves and loads the clients of a node's owners. A job is a fact. A service has a state, which
- * goes to every disk in the row of its verdict, and a timing, which goes to the shared store and to
+ * goes to every disk in the row of its verdict, and a timing, which goes to the view store and to
  * this node's disk. The simulator runs it too. Thread-safe.
  */
 public final class ClientStore {
@@ -72,7 +72,7 @@ public final class ClientStore {
   /** The removals among those states. No owner would repeat them. The same lock guards it. */
   private final List<Row> droppedRemovals = new ArrayList<>();
 
-  /** The slots with services that a full shard has not listed. Only the loop uses it. */
+  /** The slots with services that a full shard has not registered. Only the loop uses it. */
   private final BitSet unlisted = new BitSet();
 
   /** The latest goodbyes that this node has saved, by id. */
@@ -82,9 +82,9 @@ public final class ClientStore {
   private volatile boolean hasUnreadable;
 
   /**
-   * Creates the store. Do so before the memory loads.
+   * Creates the client store. Do so before the replicated store loads.
    *
-   * @param retentionNanos for how long a retired job stays listed
+   * @param retentionNanos for how long a retired job stays registered
    */
   public ClientStore(
       ReplicatedStore replicatedStore,
@@ -123,7 +123,7 @@ public final class ClientStore {
   }
 
   /**
-   * Call it with each view. The first of a new store, on a used disk, means that all have
+   * Call it with each view. The first of a new view store, on a used disk, means that all have
    * restarted.
    */
   public void onView(boolean isFirst, boolean isStoreNew) {
@@ -133,9 +133,9 @@ public final class ClientStore {
   }
 
   /**
-   * A run ends after its beats, even if this node has started with a clock that is behind. A node
-   * that it has just met may bring those beats, and take the client's slot before any owner has
-   * seen both states.
+   * An incarnation ends after its beats, even if this node has started with a clock that is behind.
+   * A node that it has just met may bring those beats, and take the client's slot before any owner
+   * has seen both states.
    */
   private void repeatGoodbye(Row foreign) {
     ServiceState own = goodbyes.remove(foreign.text().subject());
@@ -168,7 +168,7 @@ public final class ClientStore {
     return jobs;
   }
 
-  /** Returns the memory. */
+  /** Returns the replicated store. */
   public ReplicatedStore replicatedStore() {
     return replicatedStore;
   }
@@ -212,7 +212,8 @@ public final class ClientStore {
   }
 
   /**
-   * Tells an owner whether the disks have the rows of a statement. Does nothing for the number 0.
+   * Tells an owner whether the rows of a durable report have reached the disks. Does nothing for
+   * the number 0.
    */
   public void confirm(
       List<Row> rows, long durableReport, Consumer<Consumer<Owner>> onOwnersThread) {
@@ -220,8 +221,9 @@ public final class ClientStore {
       replicatedStore
           .awaitDurable(rows, ReplicatedStore.Quorum.TWO_OR_ONE)
           .onComplete(
-              kept ->
-                  onOwnersThread.accept(owner -> owner.onSaved(durableReport, kept.succeeded())));
+              durable ->
+                  onOwnersThread.accept(
+                      owner -> owner.onSaved(durableReport, durable.succeeded())));
     }
   }
 
@@ -259,7 +261,7 @@ public final class ClientStore {
     }
   }
 
-  /** Completes when the shared store has all timings so far, or after two seconds. Never fails. */
+  /** Completes when the view store has all timings so far, or after two seconds. Never fails. */
   public Future<?> whenTimingsShared() {
     return loop.within(TIMINGS_MILLIS_MAX, loop.call(() -> shared.written)).otherwiseEmpty();
   }
@@ -304,7 +306,7 @@ public final class ClientStore {
               BitSet covered = new BitSet();
               Arrays.stream(slots, 0, page.slots()).forEach(covered::set);
               List<ServiceState> states = states(page.rows());
-              // The disk goes on reading while the store looks for the timings.
+              // The disk goes on reading while the view store looks for the timings.
               Future<Void> rest =
                   page.slots() == slots.length
                       ? Future.succeededFuture()
@@ -329,7 +331,10 @@ public final class ClientStore {
             });
   }
 
-  /** Takes the copy of the disk and then that of the store, which outlasts no restart of all. */
+  /**
+   * Takes the copy of the disk and then that of the view store, which does not survive a restart of
+   * all nodes.
+   */
   private Map<Long, ServiceTiming> merge(
       BitSet slots, List<Map<Integer, byte[]>> copies, boolean hasCompared) {
     Map<Long, ServiceTiming> latest = new HashMap<>();

@@ -46,7 +46,7 @@ public final class DuplicateIds {
     boolean warned;
   }
 
-  private final Map<String, Conflict> contests = new HashMap<>();
+  private final Map<String, Conflict> conflictsById = new HashMap<>();
   private final FairShares<String> places = new FairShares<>();
   private final RateLimitedLog log =
       new RateLimitedLog(LoggerFactory.getLogger(DuplicateIds.class));
@@ -63,23 +63,23 @@ public final class DuplicateIds {
     if (before.address().isEmpty() || before.isSame(after)) {
       return;
     }
-    Conflict contest = open(id, 0, nowNanos);
-    boolean returned = after.isSame(contest.previous) || after.isSame(contest.latest);
-    contest.previous = before;
-    contest.latest = after;
+    Conflict conflict = open(id, 0, nowNanos);
+    boolean returned = after.isSame(conflict.previous) || after.isSame(conflict.latest);
+    conflict.previous = before;
+    conflict.latest = after;
     // Without an incarnation, only the frequency tells a duplicate from a reconnect.
     if (returned || after.incarnation() == 0) {
-      count(id, contest, 0, nowNanos);
+      count(id, conflict, 0, nowNanos);
     }
   }
 
   /** Notes a beat on a connection that does not hold the id, while another one does. */
   void onIgnoredBeat(ClientSpec spec, Sender ignored, Sender holder, long nowNanos) {
     if (!ignored.address().equals(holder.address())) {
-      Conflict contest = open(spec.id(), spec.intervalNanos(), nowNanos);
-      contest.previous = ignored;
-      contest.latest = holder;
-      count(spec.id(), contest, spec.intervalNanos(), nowNanos);
+      Conflict conflict = open(spec.id(), spec.intervalNanos(), nowNanos);
+      conflict.previous = ignored;
+      conflict.latest = holder;
+      count(spec.id(), conflict, spec.intervalNanos(), nowNanos);
     }
   }
 
@@ -91,41 +91,41 @@ public final class DuplicateIds {
     }
     ClientSpec known = shard.spec(row);
     boolean isNewest = spec.incarnation() != 0 && spec.incarnation() >= known.incarnation();
-    Conflict contest =
+    Conflict conflict =
         isNewest ? find(spec.id(), nowNanos) : open(spec.id(), known.intervalNanos(), nowNanos);
     Sender sender = new Sender(address, spec.incarnation());
-    if (contest != null && !sender.isSame(contest.latest)) {
-      boolean returned = sender.isSame(contest.previous);
-      contest.previous = contest.latest;
-      contest.latest = sender;
+    if (conflict != null && !sender.isSame(conflict.latest)) {
+      boolean returned = sender.isSame(conflict.previous);
+      conflict.previous = conflict.latest;
+      conflict.latest = sender;
       if (returned) {
-        count(spec.id(), contest, known.intervalNanos(), nowNanos);
+        count(spec.id(), conflict, known.intervalNanos(), nowNanos);
       }
     }
   }
 
   /** Returns the addresses of both senders, or null if the id has no known duplicate. */
   public @Nullable List<String> addresses(String id, long nowNanos) {
-    Conflict contest = find(id, nowNanos);
-    return contest != null && contest.warned
-        ? List.of(contest.previous.address(), contest.latest.address())
+    Conflict conflict = find(id, nowNanos);
+    return conflict != null && conflict.warned
+        ? List.of(conflict.previous.address(), conflict.latest.address())
         : null;
   }
 
-  private void count(String id, Conflict contest, long intervalNanos, long nowNanos) {
+  private void count(String id, Conflict conflict, long intervalNanos, long nowNanos) {
     long expiresNanos = expiry(intervalNanos, nowNanos);
-    if (contest.conflicts == 0 || expiresNanos - contest.expiresNanos > 0) {
-      contest.expiresNanos = expiresNanos;
+    if (conflict.conflicts == 0 || expiresNanos - conflict.expiresNanos > 0) {
+      conflict.expiresNanos = expiresNanos;
     }
-    contest.conflicts++;
+    conflict.conflicts++;
     // Active conflicts are evicted last.
     places.add(id, ClientIds.tenant(id));
-    if (contest.conflicts >= CONFLICTS_TO_WARN
-        && !contest.warned
-        && !contest.previous.address().isEmpty()) {
-      contest.warned = true;
+    if (conflict.conflicts >= CONFLICTS_TO_WARN
+        && !conflict.warned
+        && !conflict.previous.address().isEmpty()) {
+      conflict.warned = true;
       found.increment();
-      String both = contest.previous.address() + " and " + contest.latest.address();
+      String both = conflict.previous.address() + " and " + conflict.latest.address();
       log.warn(
           id,
           "duplicate id \"" + id + "\" from " + both + "; give each client its own id",
@@ -138,25 +138,25 @@ public final class DuplicateIds {
   }
 
   private @Nullable Conflict find(String id, long nowNanos) {
-    Conflict contest = contests.get(id);
-    return contest != null && contest.expiresNanos - nowNanos > 0 ? contest : null;
+    Conflict conflict = conflictsById.get(id);
+    return conflict != null && conflict.expiresNanos - nowNanos > 0 ? conflict : null;
   }
 
   private Conflict open(String id, long intervalNanos, long nowNanos) {
-    Conflict contest = find(id, nowNanos);
-    if (contest == null) {
-      contest = new Conflict();
+    Conflict conflict = find(id, nowNanos);
+    if (conflict == null) {
+      conflict = new Conflict();
 
-      contest.expiresNanos = expiry(intervalNanos, nowNanos);
-      contests.put(id, contest);
+      conflict.expiresNanos = expiry(intervalNanos, nowNanos);
+      conflictsById.put(id, conflict);
     }
     places.add(id, ClientIds.tenant(id));
     if (places.size() > ENTRIES_MAX) {
       evicted.increment(
-          Objects.requireNonNull(contests.remove(places.evict())).expiresNanos - nowNanos > 0
+          Objects.requireNonNull(conflictsById.remove(places.evict())).expiresNanos - nowNanos > 0
               ? 1
               : 0);
     }
-    return contest;
+    return conflict;
   }
 }

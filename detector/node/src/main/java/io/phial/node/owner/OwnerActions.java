@@ -38,7 +38,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** Does for one {@link Owner} what the core cannot: quotas, metrics, events and the store. */
+/** Performs the side effects of one {@link Owner}: quotas, metrics, events and storage. */
 final class OwnerActions implements Owner.Actions {
   final LatestPayloads payloads;
   final LastVerdicts lastVerdicts;
@@ -233,7 +233,7 @@ final class OwnerActions implements Owner.Actions {
 
   @Override
   public Reply.@Nullable Refused withinQuotas(
-      ClientSpec spec, Caller caller, boolean mayBeKnown, Runnable list, long nowNanos) {
+      ClientSpec spec, Caller caller, boolean mayBeKnown, Runnable add, long nowNanos) {
     // Every node keeps every job. One that an operator expects was admitted with its expectation.
     String noRoom =
         spec.isJob() && !loop.shard().runs().isExpected(spec.id())
@@ -242,7 +242,7 @@ final class OwnerActions implements Owner.Actions {
     if (noRoom != null) {
       return new Reply.Refused(noRoom, 60_000);
     }
-    Reply.Refused full = quotas.list(loop.shard(), spec.id(), caller, mayBeKnown, list);
+    Reply.Refused full = quotas.register(loop.shard(), spec.id(), caller, mayBeKnown, add);
     return full == null ? null : quotas.report(full, spec.id(), caller, nowNanos);
   }
 

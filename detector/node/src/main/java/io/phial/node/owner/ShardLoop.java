@@ -78,7 +78,7 @@ public final class ShardLoop {
   /** The time up to which all reports have been applied. */
   private long watermarkNanos;
 
-  /** When a later horizon was queued behind the reports, or null if none is waiting there. */
+  /** When a later watermark was queued behind the reports, or null if none is waiting there. */
   private volatile @Nullable Long markedNanos;
 
   /** The number of the timer that counts. */
@@ -348,7 +348,9 @@ public final class ShardLoop {
     }
   }
 
-  /** Follows the routing's horizon. While tasks wait, it goes through their queues behind them. */
+  /**
+   * Follows the routing's watermark. While tasks wait, it goes through their queues behind them.
+   */
   private void followWatermark(long nowNanos) {
     long nextNanos = watermark.getAsLong();
     if (commands.isEmpty() && inbox.isEmpty()) {

@@ -175,7 +175,7 @@ public final class Shards {
     return quotas.problems(shards.get(0).nowNanos());
   }
 
-  /** Returns whether any shard lists a job. Thread-safe. */
+  /** Returns whether any shard has a job registered. Thread-safe. */
   public boolean hasJobs() {
     return shards.stream().anyMatch(shard -> shard.gauges().hasJobsSeen);
   }

@@ -25,8 +25,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads a page as {@code curl -fL --compressed} does with cookies, each redirect on a connection of
- * its own. Confined to the call's event loop.
+ * One HTTP probe. It loads a page as {@code curl -fL --compressed} does with cookies, each redirect
+ * on a connection of its own. Confined to the call's event loop.
  */
 final class HttpProbe {
   private static final int REDIRECTS_MAX = 50;

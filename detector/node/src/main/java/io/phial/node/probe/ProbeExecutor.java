@@ -19,8 +19,8 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
- * Calls targets as a new visitor would: each call looks the name up, connects and shakes hands
- * anew. Thread-safe; a call runs on its caller's event loop, and never blocks it.
+ * Executes probes. Each call does its own name lookup, connection and handshake. Thread-safe; a
+ * call runs on its caller's event loop, and never blocks it.
  */
 public final class ProbeExecutor {
   private static final long STAY_OPEN_MILLIS_MAX = 250;
@@ -45,7 +45,7 @@ public final class ProbeExecutor {
    * The call's connections are closed by then.
    *
    * @param tenant whose share of the name lookups it uses
-   * @param onCertificate gets the earliest end in each verified chain, in Unix milliseconds
+   * @param onCertificate gets the earliest expiry in each verified chain, in Unix milliseconds
    */
   public Future<ProbeResult> call(String tenant, ProbeTarget target, LongConsumer onCertificate) {
     var context = (ContextInternal) vertx.getOrCreateContext();

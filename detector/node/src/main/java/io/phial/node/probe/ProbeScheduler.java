@@ -37,8 +37,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Probes the targets that this node owns, and reports each result. It reaches the world only
- * through its {@link Port}, so the simulator runs it too. Thread-safe; it works on its own loop.
+ * Schedules the probes of the targets that this node owns, and reports each result. It does I/O
+ * only through its {@link Port}, so the simulator runs it too. Thread-safe; it works on its own
+ * loop.
  *
  * <p>A call without an answer is repeated by up to two other nodes, the <i>witnesses</i>. {@link
  * ProbingNodeSelector} decides what counts then.
@@ -49,7 +50,7 @@ public final class ProbeScheduler {
   /** New targets start this far apart, so that a long list causes no burst. */
   private static final long START_GAP_NANOS = 2 * MILLI;
 
-  /** A later end counts once this many probes in a row have seen it. Replicas may differ. */
+  /** A later expiry counts once this many probes in a row have seen it. Replicas may differ. */
   private static final int RENEWED_PROBES = 5;
 
   private static final int CERTIFICATES_MAX = DerivedLimits.tableSize(16_384);
@@ -68,7 +69,7 @@ public final class ProbeScheduler {
 
   private static final long LATE_SHOWN_NANOS = 60 * SECOND;
 
-  /** While calls run, the loop looks this often whether it has stood still. */
+  /** While calls run, the loop looks this often whether it has stalled. */
   private static final long WATCH_MILLIS = 250;
 
   private static final ProbeResult STOOD_STILL =
@@ -81,7 +82,7 @@ public final class ProbeScheduler {
 
   /** The targets, the other nodes and the owner. No method may block. */
   public interface Port {
-    /** Calls a target, and passes on the end of each certificate in Unix milliseconds. */
+    /** Calls a target, and passes on the expiry of each certificate in Unix milliseconds. */
     Future<ProbeResult> call(String tenant, ProbeTarget target, LongConsumer onCertificate);
 
     /** Returns the other nodes that are likely to answer. */
@@ -102,7 +103,7 @@ public final class ProbeScheduler {
     /** Takes a result to its owner. */
     Future<Reply> report(Report.Probed result);
 
-    /** Takes the end of a target's certificate after each probe, in Unix milliseconds. */
+    /** Takes the expiry of a target's certificate after each probe, in Unix milliseconds. */
     void onCertificate(String id, ProbeTarget target, long endMillis);
   }
 
@@ -130,7 +131,7 @@ public final class ProbeScheduler {
   /** Targets that hang must leave room for the healthy ones, so they pass this queue first. */
   private final FairQueue slowCalls;
 
-  /** The last ends that this node has seen of the certificates of an id's target. */
+  /** The last expiries that this node has seen of the certificates of an id's target. */
   private final Map<List<Object>, ArrayDeque<Long>> certificateEnds =
       new LruMap<>(CERTIFICATES_MAX);
 
@@ -140,7 +141,7 @@ public final class ProbeScheduler {
   private long watchedNanos;
   private long stalledNanos;
 
-  /** Creates a prober without targets, which makes at most so many calls at once. */
+  /** Creates a scheduler without targets, which makes at most so many calls at once. */
   public ProbeScheduler(
       String selfId, Loop loop, Port port, int concurrencyMax, MeterRegistry meters) {
     this.selfId = selfId;
@@ -232,7 +233,7 @@ public final class ProbeScheduler {
             });
   }
 
-  /** Returns for how long the loop has stood still during all calls so far. */
+  /** Returns for how long the loop has stalled during all calls so far. */
   private long noteStalls() {
     long nowNanos = loop.nowNanos();
     long lateNanos = nowNanos - watchedNanos - WATCH_MILLIS * MILLI;
@@ -275,7 +276,7 @@ public final class ProbeScheduler {
     final String id;
     final ProbeTarget target;
     private final long intervalNanos;
-    private final ProbingNodeSelector callers;
+    private final ProbingNodeSelector selector;
     private long dueNanos;
     private long alarms;
     private boolean isWaiting;
@@ -287,7 +288,7 @@ public final class ProbeScheduler {
       this.id = id;
       this.target = target;
       this.intervalNanos = target.interval().toNanos();
-      this.callers = new ProbingNodeSelector(selfId, id);
+      this.selector = new ProbingNodeSelector(selfId, id);
     }
 
     boolean isOver() {
@@ -318,7 +319,7 @@ public final class ProbeScheduler {
       } else {
         isWaiting = true;
         String tenant = ClientIds.tenant(id);
-        (!callers.isUnanswered()
+        (!selector.isUnanswered()
                 ? calls.run(tenant, this::probe)
                 : slowCalls.run(tenant, () -> calls.run(tenant + "/slow", this::probe)))
             .onFailure(
@@ -344,7 +345,7 @@ public final class ProbeScheduler {
       isWaiting = false;
       alarms++;
       long beganNanos = loop.nowNanos();
-      // Keep the rhythm, but do not catch up after a pause or a wait for room.
+      // Keep the schedule, but do not catch up after a pause or a wait for room.
       long lateNanos = beganNanos - dueNanos;
       long nextNanos =
           (lateNanos >= 0 && lateNanos < intervalNanos / 2 ? dueNanos : beganNanos) + intervalNanos;
@@ -352,8 +353,8 @@ public final class ProbeScheduler {
         sleepUntil(Nanos.earlier(nextNanos, beganNanos + SECOND));
         return Future.succeededFuture(NO_ROOM);
       }
-      List<String> nodes = callers.next(port.peers());
-      boolean isAlone = !callers.isInDoubt();
+      List<String> nodes = selector.next(port.peers());
+      boolean isAlone = !selector.isInDoubt();
       Map<String, Future<ProbeResult>> round = new LinkedHashMap<>();
       nodes.forEach(node -> round.put(node, callFrom(node)));
       Future<ProbeResult> reference = Objects.requireNonNull(round.get(nodes.get(0)));
@@ -362,7 +363,7 @@ public final class ProbeScheduler {
               .compose(
                   first -> {
                     if (isAlone && !first.outcome().isAnswer()) {
-                      callers.witnesses(port.peers()).forEach(it -> round.put(it, callFrom(it)));
+                      selector.witnesses(port.peers()).forEach(it -> round.put(it, callFrom(it)));
                     }
                     return Future.all(List.copyOf(round.values()));
                   })
@@ -388,10 +389,10 @@ public final class ProbeScheduler {
     private ProbeResult weigh(Map<String, Future<ProbeResult>> round) {
       Map<String, ProbeResult> results = new LinkedHashMap<>();
       round.forEach((node, call) -> results.put(node, call.result()));
-      unansweredSinceNanos = callers.isUnanswered() ? unansweredSinceNanos : loop.nowNanos();
-      ProbeResult result = callers.weigh(results);
-      answeredNanos = callers.isUnanswered() ? answeredNanos : loop.nowNanos();
-      List<String> cutOff = isOver() ? List.of() : callers.cutOffNodes();
+      unansweredSinceNanos = selector.isUnanswered() ? unansweredSinceNanos : loop.nowNanos();
+      ProbeResult result = selector.weigh(results);
+      answeredNanos = selector.isUnanswered() ? answeredNanos : loop.nowNanos();
+      List<String> cutOff = isOver() ? List.of() : selector.cutOffNodes();
       if (cutOff.isEmpty()) {
         cutOffNodes.remove(id);
       } else if (cutOffNodes.put(id, cutOff) == null) {

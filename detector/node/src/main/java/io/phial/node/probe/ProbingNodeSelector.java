@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /**
  * Decides which nodes call one target, and whose result counts. So it tells a target that loses
- * calls from a bad way to that target. Not thread-safe.
+ * calls from a bad network path to that target. Not thread-safe.
  *
  * <p>Usually the owner calls alone. While it loses calls, two other nodes call at the same moment.
  * The result of the <i>reference</i> then counts: the node that has lost the least before. That is
@@ -138,14 +138,15 @@ final class ProbingNodeSelector {
   }
 
   private static void note(
-      RecentCalls past, Outcome outcome, List<String> answered, List<String> clean) {
-    past.hasCalled = outcome != Outcome.NOT_MADE;
-    if (past.hasCalled) {
-      past.lost = past.lost << 1 | (outcome.isAnswer() ? 0 : 1);
-      past.calls = Math.min(Long.SIZE, past.calls + 1);
+      RecentCalls recentCalls, Outcome outcome, List<String> answered, List<String> clean) {
+    recentCalls.hasCalled = outcome != Outcome.NOT_MADE;
+    if (recentCalls.hasCalled) {
+      recentCalls.lost = recentCalls.lost << 1 | (outcome.isAnswer() ? 0 : 1);
+      recentCalls.calls = Math.min(Long.SIZE, recentCalls.calls + 1);
     }
     int more = answered.isEmpty() ? 0 : clean.isEmpty() ? 1 : OUTDONE_CLEARLY;
-    past.outdone = outcome.isAnswer() ? 0 : Math.min(OUTDONE_MAX, past.outdone + more);
+    recentCalls.outdone =
+        outcome.isAnswer() ? 0 : Math.min(OUTDONE_MAX, recentCalls.outdone + more);
   }
 
   private ProbeResult withoutAnswer(Map<String, ProbeResult> results, List<String> unanswered) {

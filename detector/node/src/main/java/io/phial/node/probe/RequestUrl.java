@@ -14,8 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where a request goes. {@link java.net.URI} refuses much that servers put into a redirect, and
- * resolves a lone query wrongly, so this follows RFC 3986, section 5.2, itself.
+ * The URL of a probe's request. {@link java.net.URI} refuses much that servers put into a redirect,
+ * and resolves a lone query wrongly, so this follows RFC 3986, section 5.2, itself.
  *
  * @param server provides the scheme, the host, the port and a user
  * @param query with its question mark, or empty. It may hold a secret.

@@ -39,7 +39,7 @@ final class TlsHandshake extends ChannelInboundHandlerAdapter {
   /**
    * Prepares it.
    *
-   * @param onCertificate gets the earliest end in the verified chain, in Unix milliseconds
+   * @param onCertificate gets the earliest expiry in the verified chain, in Unix milliseconds
    */
   TlsHandshake(X509TrustManager trust, String host, LongConsumer onCertificate) {
     this.trust = trust;

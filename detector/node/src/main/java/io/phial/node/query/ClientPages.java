@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lists and counts the clients that this node judges. Each shard first finds the ids of the page,
- * then builds their rows. Both steps run in short chunks so that the event loop keeps handling
+ * then builds their JSON. Both steps run in short chunks so that the event loop keeps handling
  * beats. A page is therefore not a consistent snapshot. Thread-safe.
  */
 final class ClientPages implements GroupScan.Source {
@@ -40,10 +40,12 @@ final class ClientPages implements GroupScan.Source {
   /** A chunk scans up to this many times as far while few rows match, because those are cheap. */
   private static final int SPARSE_FACTOR = 4;
 
-  /** Rows built per chunk. Building a row costs at least ten times as much as scanning one. */
+  /**
+   * JSON objects built per chunk. Building one costs at least ten times as much as scanning a row.
+   */
   private static final int ROWS = 128;
 
-  /** Extra ids that replace clients that change before their rows are built. */
+  /** Extra ids that replace clients that change before their JSON is built. */
   private static final int SPARE = 256;
 
   private static final long PAUSE_MILLIS = 1;
@@ -69,9 +71,9 @@ final class ClientPages implements GroupScan.Source {
     List<GroupCounts> tallies = new ArrayList<>();
     List<Search> searches = new ArrayList<>();
     for (ShardLoop shard : clients.all()) {
-      GroupCounts tally = new GroupCounts(wanted);
-      tallies.add(tally);
-      searches.add(new Search(shard, query, tally));
+      GroupCounts groupCounts = new GroupCounts(wanted);
+      tallies.add(groupCounts);
+      searches.add(new Search(shard, query, groupCounts));
     }
     return run(searches)
         .map(
@@ -165,18 +167,18 @@ final class ClientPages implements GroupScan.Source {
     private final byte[] start;
     private final byte[] part;
     private final byte[][] readableStarts;
-    private final @Nullable GroupCounts tally;
+    private final @Nullable GroupCounts groupCounts;
     private int bound = Integer.MAX_VALUE;
     private long total;
     private int idsRead;
 
-    Search(ShardLoop shard, ClientsQuery query, @Nullable GroupCounts tally) {
+    Search(ShardLoop shard, ClientsQuery query, @Nullable GroupCounts groupCounts) {
       this.shard = shard;
       this.query = query;
       this.start = startOf(query.prefix());
       this.part = query.search().getBytes(StandardCharsets.UTF_8);
       this.readableStarts = query.readable().stream().map(Search::startOf).toArray(byte[][]::new);
-      this.tally = tally;
+      this.groupCounts = groupCounts;
     }
 
     // Rules out most rows without building their ids.
@@ -197,7 +199,7 @@ final class ClientPages implements GroupScan.Source {
     @Override
     public boolean next(long nowNanos) {
       Shard rows = shard.shard();
-      if (tally == null
+      if (groupCounts == null
           && query.limit() == 0
           && query.prefix().isEmpty()
           && part.length == 0
@@ -226,8 +228,8 @@ final class ClientPages implements GroupScan.Source {
         return;
       }
       total++;
-      if (tally != null) {
-        tally.add(id, rows.verdict(row), shard.health().isLiveMember(row, id, nowNanos));
+      if (groupCounts != null) {
+        groupCounts.add(id, rows.verdict(row), shard.health().isLiveMember(row, id, nowNanos));
       }
       boolean fits =
           page.size() < roomOf(query) || (!page.isEmpty() && id.compareTo(page.last()) < 0);
@@ -240,7 +242,7 @@ final class ClientPages implements GroupScan.Source {
     }
   }
 
-  /** Builds the rows for a shard's ids, skipping clients that are gone or no longer match. */
+  /** Builds the JSON for a shard's ids, skipping clients that are gone or no longer match. */
   private final class JsonBuilder implements ChunkedTask {
     private final ShardLoop shard;
     private final ClientsQuery query;

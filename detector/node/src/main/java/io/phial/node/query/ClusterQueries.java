@@ -110,7 +110,7 @@ public final class ClusterQueries implements NodeQueries {
             bus, clusterName, this, () -> NodeReport.of(selfId, clients, members, problems.get()));
   }
 
-  /** Registers the bus handlers. Call once, before the store starts. */
+  /** Registers the bus handlers. Call once, before the view store starts. */
   public void serve() {
     summary.serve();
     traces.serve();
@@ -142,7 +142,7 @@ public final class ClusterQueries implements NodeQueries {
     for (PeerStatus member : members.all().members()) {
       rows.add(NodeJson.of(member, slotsOf(view, slots, member.node().id())));
     }
-    addRemembered(rows);
+    addSaved(rows);
     return Future.succeededFuture(
         new NodesResponse(
             slotOwners.selfId(),
@@ -186,14 +186,14 @@ public final class ClusterQueries implements NodeQueries {
   }
 
   /** Adds saved nodes that have not been seen since the cluster restarted. */
-  private void addRemembered(List<NodeJson> rows) {
+  private void addSaved(List<NodeJson> rows) {
     Set<String> present = rows.stream().map(NodeJson::id).collect(Collectors.toSet());
     for (NodeStateTables.SavedNode row : replicatedStore.get().nodes()) {
       if (!present.contains(row.node().id())) {
         boolean over =
             row.state().equals(PeerState.DEAD.name()) || row.state().equals(PeerState.LEFT.name());
         String state = over ? row.state() : VerdictEvent.UNKNOWN;
-        rows.add(NodeJson.remembered(row.node(), state, row.incarnation()));
+        rows.add(NodeJson.ofSaved(row.node(), state, row.incarnation()));
       }
     }
     rows.sort(Comparator.comparing(NodeJson::id));
@@ -433,8 +433,8 @@ public final class ClusterQueries implements NodeQueries {
     boolean member =
         view != null && view.nodes().stream().anyMatch(n -> n.id().equals(slotOwners.selfId()));
     // A cluster-wide fault must not make every node unready, because they still acknowledge beats.
-    // So the store matters only until the first view, and an impaired node is unready only while a
-    // majority can serve its clients.
+    // So the view store matters only until the first view, and an impaired node is unready only
+    // while a majority can serve its clients.
     boolean others = now.majority();
     String ifMember = hasStarted ? HealthReport.OK : "this node is loading its clients";
     checks.put("view", member ? ifMember : "this node is not in the view");

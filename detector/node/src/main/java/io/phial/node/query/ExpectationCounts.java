@@ -108,7 +108,7 @@ public final class ExpectationCounts {
     this.spare = MultiGauge.builder("phial.group.spare.members").register(meters);
   }
 
-  /** Answers other nodes and keeps the metric current. Call once, before the store starts. */
+  /** Answers other nodes and keeps the metric current. Call once, before the view store starts. */
   public void start(Vertx vertx) {
     bus.serve(
         OPERATION,

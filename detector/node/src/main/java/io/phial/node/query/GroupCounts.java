@@ -86,7 +86,7 @@ final class GroupCounts {
     count.hasChildren |= slash >= 0;
   }
 
-  /** Reserves room for each worse kind of group, so that healthy ones cannot crowd it out. */
+  /** Reserves room for each worse kind of group, so that healthy ones cannot displace it. */
   private static int room(Verdict verdict, boolean hasChildren) {
     int rank =
         switch (verdict) {

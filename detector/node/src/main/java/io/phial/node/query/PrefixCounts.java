@@ -72,7 +72,7 @@ final class PrefixCounts {
                   || all.stream().allMatch(part -> part.rest().hasNoClients())) {
                 return Future.succeededFuture(sum);
               }
-              // One shard may have listed a group that another folded into its rest. A second scan
+              // One shard may have listed a group that another merged into its rest. A second scan
               // for the chosen groups makes their counts exact.
               Set<String> chosen = sum.groups().stream().map(Group::id).collect(Collectors.toSet());
               Query again = new Query(query.prefix(), query.readable(), chosen, false);

@@ -19,7 +19,7 @@ public interface Disk {
   Future<Void> write(DiskState changes);
 
   /**
-   * Reads the history and the states in a span, in order. It may stop after {@link
+   * Reads the history and the states in a sequence range, in order. It may stop after {@link
    * RowBatch#ROWS_MAX} + 1 rows.
    */
   Future<List<Row>> read(SequenceRange range);

@@ -24,13 +24,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps each job as a few facts, and its runs as history. Thread-safe, but one thread at a time
+ * Stores each job as a few facts, and its runs as history. Thread-safe, but one thread at a time
  * must save and take any one job.
  *
  * <ul>
  *   <li>The fact {@code job} is its record. Only a report moves its clock to the present. So the
- *       latest run beats any verdict that another node has drawn from an earlier one, and "has not
- *       run yet" beats nothing. Its generation counts how often it was retired.
+ *       latest run supersedes any verdict that another node has drawn from an earlier one, and "has
+ *       not run yet" supersedes nothing. Its generation counts how often it was retired.
  *   <li>The fact {@code failure} lasts until a node that knows of it gets a success. So if the
  *       order of two runs is unknown, the failure wins.
  *   <li>The fact {@code unalerted} lasts from a failed run until an alert has it, even if the next
@@ -53,7 +53,10 @@ public final class JobStore {
   /** Two records of the same report differ by rounding. */
   private static final long ROUNDING_MILLIS = 1_000;
 
-  /** How far a DEAD moves the clock. It must beat what other nodes have drawn from the same run. */
+  /**
+   * How far a DEAD moves the clock. It must supersede what other nodes have drawn from the same
+   * run.
+   */
   private static final long DEAD_STEP_MICROS = 1_000;
 
   /** What the facts say about a job whose owner is up to date with them. */
@@ -80,9 +83,9 @@ public final class JobStore {
   private final long retentionMillis;
 
   /**
-   * Creates the facts.
+   * Creates the job store.
    *
-   * @param retentionNanos for how long a retired job stays listed
+   * @param retentionNanos for how long a retired job stays registered
    * @param onChange gets the jobs that other nodes have changed; their owner must take them again
    */
   public JobStore(
@@ -111,7 +114,9 @@ public final class JobStore {
     return row.text().kind().equals(JOB) || row.text().kind().equals(FAILURE);
   }
 
-  /** Returns the jobs in some slots, unless they were retired longer ago than they stay listed. */
+  /**
+   * Returns the jobs in some slots, unless they were retired longer ago than they stay registered.
+   */
   public List<String> idsIn(BitSet slots) {
     long bornMillisMin = replicatedStore.runningMillis() - retentionMillis;
     return replicatedStore.facts(JOB).stream()
@@ -127,9 +132,9 @@ public final class JobStore {
     return replicatedStore.present(JOB, id) != null;
   }
 
-  /** Returns why there is no room for a job, or null. One that is listed has room. */
+  /** Returns why there is no room for a job, or null. One that is registered has room. */
   public @Nullable String refusal(String id) {
-    return contains(id) ? null : replicatedStore.account().refusal(id);
+    return contains(id) ? null : replicatedStore.quota().refusal(id);
   }
 
   /** Returns a job's record for its owner, or null if it has none or was retired long ago. */
@@ -158,7 +163,7 @@ public final class JobStore {
   }
 
   /**
-   * Saves a job, and returns the rows that must be kept before its reports are acknowledged.
+   * Saves a job, and returns the rows that must be durable before its reports are acknowledged.
    *
    * @param reports those since its last save
    */
@@ -166,7 +171,7 @@ public final class JobStore {
     String id = whole.spec().id();
     // The history has the log too. The fact has it only for the alert of the next owner.
     ClientRecord record =
-        replicatedStore.account().hasPlenty(id) ? whole : whole.withLog(ClientRecord.NO_LOG);
+        replicatedStore.quota().hasPlenty(id) ? whole : whole.withLog(ClientRecord.NO_LOG);
     Row before = replicatedStore.fact(JOB, id);
     boolean isListed = before != null && !before.isRemoval();
     boolean isRetired = record.verdict() == Verdict.LEFT;
@@ -187,7 +192,8 @@ public final class JobStore {
     String details = JsonObject.of("record", ClientRecordCodec.encode(record)).encode();
     long step = record.verdict() == Verdict.DEAD ? DEAD_STEP_MICROS : 1;
     long nextClock = before == null || !isListed ? 0 : before.clock() + step;
-    // A report that has waited out a partition must not beat the runs that another node has taken.
+    // A report that has waited out a partition must not supersede the runs that another node has
+    // taken.
     long clock =
         reports.isEmpty()
             ? nextClock
@@ -202,7 +208,7 @@ public final class JobStore {
     } else if (isLatest
         && replicatedStore.isRejoining()
         && !replicatedStore.mayHaveBeenReplaced()) {
-      // The nodes have met again, so this success follows any failure that is still on its way.
+      // The partition has healed, so this success follows any failure that is still on its way.
       rows.add(writeFailure(record, Row.REMOVED, "{}"));
     } else if (isLatest || isRetired || !isListed) {
       rows.addAll(replicatedStore.remove(FAILURE, id, ""));

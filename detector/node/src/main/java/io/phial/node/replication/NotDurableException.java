@@ -1,6 +1,9 @@
 package io.phial.node.replication;
 
-/** Too few disks have a change, so it may or may not take effect. The message is for the caller. */
+/**
+ * A change is not durable: too few disks have it, so it may or may not take effect. The message is
+ * for the caller.
+ */
 public final class NotDurableException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -16,7 +16,7 @@ public final class NotificationRows {
     return alert.key() + "@" + alert.openedAtMillis();
   }
 
-  /** A receiver has accepted the news that an alert has opened or grown. */
+  /** A receiver has accepted the notification that an alert has opened or grown. */
   public static Row.Text told(Alert alert, String receiver) {
     JsonObject details = JsonObject.of("episode", episodeOf(alert), "receiver", receiver);
     return new Row.Text(KIND, alert.subject(), "told", details.encode());

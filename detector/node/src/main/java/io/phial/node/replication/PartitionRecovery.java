@@ -11,15 +11,16 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the nodes that were apart from this one, until it has their rows. Gossip and the view
- * heal sooner than that, so they cannot tell when answers are complete again.
+ * Tracks the recovery after a partition, until this node has the rows of the nodes that it could
+ * not reach. Gossip and the view heal sooner than that, so they cannot tell when answers are
+ * complete again.
  */
 final class PartitionRecovery {
 
   /** After such a pause between two ticks, other nodes may have taken this one's clients. */
   private static final long STALL_NANOS = 3 * SECOND;
 
-  /** A store that stays away, or a long history, is not waited for. */
+  /** A view store that stays away, or a long history, is not waited for. */
   static final int TICKS_MAX = 15;
 
   private static final class Reunion {
@@ -44,22 +45,22 @@ final class PartitionRecovery {
 
   /** Call once a second on the loop. The function says up to when this node has another's rows. */
   void onTick(
-      Set<String> remembered,
+      Set<String> quorumMembers,
       boolean hasMajority,
       long clock,
       ToLongFunction<String> completeClock) {
     List<String> reached = peers.ids();
     wasOutvoted = hasStalled() || !hasMajority || mayHaveBeenReplaced();
-    apart.keySet().retainAll(remembered);
-    remembered.stream()
+    apart.keySet().retainAll(quorumMembers);
+    quorumMembers.stream()
         .filter(id -> !id.equals(selfId) && (hasStalled() || !reached.contains(id)))
         .forEach(id -> apart.put(id, new Reunion()));
     tickNanos = loop.nowNanos();
     for (String id : reached) {
-      Reunion reunion = apart.get(id);
-      if (reunion != null) {
-        reunion.clock = reunion.clock == 0 ? clock : reunion.clock;
-        if (completeClock.applyAsLong(id) > reunion.clock || --reunion.ticksLeft == 0) {
+      Reunion recovery = apart.get(id);
+      if (recovery != null) {
+        recovery.clock = recovery.clock == 0 ? clock : recovery.clock;
+        if (completeClock.applyAsLong(id) > recovery.clock || --recovery.ticksLeft == 0) {
           apart.remove(id);
         }
       }
@@ -78,7 +79,10 @@ final class PartitionRecovery {
         : !apart.isEmpty() && peers.ids().stream().anyMatch(apart::containsKey);
   }
 
-  /** Whether a reunion is open, and the others may have judged this node's clients. Thread-safe. */
+  /**
+   * Whether a recovery is in progress, and the others may have judged this node's clients.
+   * Thread-safe.
+   */
   boolean mayHaveBeenReplaced() {
     return (wasOutvoted || hasStalled()) && isAnyOpen();
   }

@@ -37,7 +37,7 @@ public interface Peers {
    * @param steadyMillis for how long that has run without a step
    * @param held the rows that the node has had, of the question's streams or of all
    * @param isComplete true if it covers all streams, because the digests differ
-   * @param expired if it is complete, the spans that no longer have their removals
+   * @param expired if it is complete, the sequence ranges that no longer have their removals
    * @param isSaving whether the node's disk takes what it gets
    */
   record Inventory(

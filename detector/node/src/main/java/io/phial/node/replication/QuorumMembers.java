@@ -16,9 +16,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes whose disks count for a majority. Each is a fact. A node adds itself when it starts,
- * and removes itself when it stops while another one stays. Unlike gossip's list, this one survives
- * a restart of all nodes. Thread-safe unless a method says otherwise.
+ * The quorum members: the nodes whose disks count for a majority. Each is a fact. A node adds
+ * itself when it starts, and removes itself when it stops while another one stays. Unlike gossip's
+ * list, this one survives a restart of all nodes. Thread-safe unless a method says otherwise.
  */
 public final class QuorumMembers {
   /** The kind of these facts. */
@@ -62,8 +62,8 @@ public final class QuorumMembers {
   }
 
   /**
-   * Of the nodes that are not remembered, only the last to leave counts itself. Otherwise each half
-   * of the remembered nodes could make a majority with another one that returns.
+   * Of the nodes that are not quorum members, only the last to leave counts itself. Otherwise each
+   * half of the quorum members could make a majority with another one that returns.
    */
   private Set<String> currentVoters() {
     Set<String> ids = isSeekingCluster() ? new TreeSet<>() : ids();
@@ -98,7 +98,7 @@ public final class QuorumMembers {
   }
 
   /**
-   * Returns the other nodes that are likely to answer, in order. A node that starts shares the
+   * Returns the other nodes that are likely to answer, in order. A node that starts shares the view
    * store before gossip lists it, or the others.
    */
   public List<String> peers(GossipLoop.Snapshot gossip, Set<String> inStore) {
@@ -110,8 +110,8 @@ public final class QuorumMembers {
   }
 
   /**
-   * Takes the majority from gossip's snapshot unless most remembered nodes are in reach. Gossip
-   * alone leaves out DEAD nodes, and knows none after a restart. Takes no lock.
+   * Takes the majority from gossip's snapshot unless most quorum members are in reach. Gossip alone
+   * leaves out DEAD nodes, and knows none after a restart. Takes no lock.
    */
   public GossipLoop.Snapshot withMajority(GossipLoop.Snapshot gossip, Set<String> inStore) {
     Set<String> reached = new HashSet<>(peers(gossip, inStore));

@@ -30,9 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The facts and the history of the cluster, as one node has them. A write takes effect here at
- * once, and then goes to this node's disk and to all other nodes. Whoever acknowledges it waits for
- * {@link #awaitDurable} first. See {@code docs/how-it-works/memory.md}.
+ * One node's replica of the cluster's facts and history. A write takes effect here at once, and
+ * then goes to this node's disk and to all other nodes. Whoever acknowledges it waits for {@link
+ * #awaitDurable} first. See {@code docs/how-it-works/memory.md}.
  *
  * <p>Thread-safe, and no method blocks. Results and listeners run on the {@link Loop}. The methods
  * that begin with {@code on} must be called there.
@@ -79,7 +79,7 @@ public final class ReplicatedStore {
      * monitor must always take these.
      */
     TWO_OR_ONE,
-    /** The disks of more than half of the {@linkplain QuorumMembers remembered nodes}. */
+    /** The disks of more than half of the {@linkplain QuorumMembers quorum members}. */
     MAJORITY
   }
 
@@ -98,12 +98,12 @@ public final class ReplicatedStore {
   private final Disk disk;
   private final Peers peers;
   private final Replica replica;
-  private final StorageQuota account;
+  private final StorageQuota quota;
   private final DiskWriter writer;
   private final RowAntiEntropy antiEntropy;
   private final QuorumMembers nodes;
   private final PartitionRecovery recovery;
-  private final WriteQuorums acknowledgements;
+  private final WriteQuorums writeQuorums;
   private final List<Consumer<List<Row>>> listeners = new CopyOnWriteArrayList<>();
 
   // This object's lock guards these four.
@@ -127,7 +127,7 @@ public final class ReplicatedStore {
   private Future<?> overdueRead = Future.succeededFuture();
   private volatile Runnable onStatesDiscarded = () -> {};
 
-  /** Creates an empty memory. */
+  /** Creates an empty replicated store. */
   public ReplicatedStore(Options options, Loop loop, Disk disk, Peers peers) {
     this.options = options;
     this.loop = loop;
@@ -137,14 +137,14 @@ public final class ReplicatedStore {
     long nowNanos = loop.nowNanos();
     flushedNanos = nowNanos - GATHER_NANOS;
     replica = new Replica(id, options.random, options.bytesMax, loop.epochMillis(), nowNanos);
-    account = new StorageQuota(options.bytesMax);
-    replica.onFact(account::charge);
+    quota = new StorageQuota(options.bytesMax);
+    replica.onFact(quota::charge);
     antiEntropy = new RowAntiEntropy(id, replica, peers, loop, new Results());
     writer = new DiskWriter(replica, disk, loop, antiEntropy::fetchHistory);
     nodes = new QuorumMembers(id, this, options.isShared);
     listeners.add(nodes::onRows);
     recovery = new PartitionRecovery(id, peers, loop);
-    acknowledgements = new WriteQuorums(id, replica, writer, peers, nodes, loop);
+    writeQuorums = new WriteQuorums(id, replica, writer, peers, nodes, loop);
   }
 
   /** Reads the disk, and passes its facts to the listeners. Call it before the first write. */
@@ -170,7 +170,7 @@ public final class ReplicatedStore {
   }
 
   /**
-   * Joins the remembered nodes, and begins to compare with them. Call it once the bus works.
+   * Joins the quorum members, and begins to compare with them. Call it once the bus works.
    *
    * @param previousId of the node that last used this disk
    */
@@ -190,10 +190,10 @@ public final class ReplicatedStore {
     if (isStaying) {
       nodes.onTick(peers.ids(), loop.nowNanos());
     }
-    acknowledgements.onTick();
-    if (acknowledgements.hasUncopied()) {
+    writeQuorums.onTick();
+    if (writeQuorums.hasUncopied()) {
       // Otherwise the answers would not name the rows of an earlier process.
-      antiEntropy.onGrown(acknowledgements.uncopied());
+      antiEntropy.onGrown(writeQuorums.uncopied());
     }
     antiEntropy.onTick();
     recovery.onTick(nodes.ids(), hasMajority(), clock(), antiEntropy::completeClock);
@@ -202,12 +202,12 @@ public final class ReplicatedStore {
     }
     ticks++;
     // Dropping a removal early costs a node that has missed it only a comparison of all facts.
-    if (ticks % 10 == 0 && account.fullTenant() != null) {
+    if (ticks % 10 == 0 && quota.fullTenant() != null) {
       replica.expire(runningMillis() - TimeUnit.HOURS.toMillis(1));
     } else if (ticks % EXPIRE_TICKS == 1) {
       // Each alert about a new id leaves some removals.
       replica.expire(
-          runningMillis() - (account.shareUsed() < 0.1 ? REMOVAL_MILLIS : SHORT_REMOVAL_MILLIS));
+          runningMillis() - (quota.shareUsed() < 0.1 ? REMOVAL_MILLIS : SHORT_REMOVAL_MILLIS));
       disk.removedServices(runningMillis() - SHORT_REMOVAL_MILLIS).onSuccess(replica::expireWithin);
     }
   }
@@ -219,7 +219,8 @@ public final class ReplicatedStore {
 
   /**
    * Hands this node's rows to a node that stays, and then stops counting for the majority. The last
-   * node to stop stays remembered, because only its disk is sure to have everything. Never fails.
+   * node to stop stays a quorum member, because only its disk is sure to have everything. Never
+   * fails.
    */
   public Future<?> leave() {
     beginToStop();
@@ -295,7 +296,7 @@ public final class ReplicatedStore {
     return replica.facts(kind);
   }
 
-  /** Writes a fact in a new generation, so that it beats all that this node has seen of it. */
+  /** Writes a fact in a new generation, so that it supersedes all that this node has seen of it. */
   public synchronized Row declare(Row.Text text) {
     long clock = clock();
     return write(text, clock, clock);
@@ -406,8 +407,8 @@ public final class ReplicatedStore {
   }
 
   /**
-   * Completes when enough disks have some rows, or newer ones in their place. Fails with {@link
-   * NotDurableException} within 5 s otherwise.
+   * Completes when some rows are durable: enough disks have them, or newer ones in their place.
+   * Fails with {@link NotDurableException} within 5 s otherwise.
    */
   public synchronized Future<Void> awaitDurable(List<Row> rows, Quorum quorum) {
     if (rows.isEmpty()) {
@@ -447,7 +448,7 @@ public final class ReplicatedStore {
       }
       onGrown(batch.ranges(), rows);
     }
-    acknowledgements.awaitDurable(waiting);
+    writeQuorums.awaitDurable(waiting);
   }
 
   private synchronized List<Row> takeUnsent() {
@@ -488,7 +489,10 @@ public final class ReplicatedStore {
     return antiEntropy.onQuestion(question, writer.isSaving());
   }
 
-  /** Returns the first page of what this node has of a span. It has no spans if that is nothing. */
+  /**
+   * Returns the first page of what this node has of a sequence range. It has no ranges if that is
+   * nothing.
+   */
   public Future<RowBatch> onFetch(SequenceRange wanted) {
     SequenceRange range = replica.firstHeld(wanted);
     if (range == null) {
@@ -634,7 +638,7 @@ public final class ReplicatedStore {
     return read.future();
   }
 
-  /** Returns whether this node and those that it reaches are a majority of the remembered ones. */
+  /** Returns whether this node and those that it reaches are a majority of the quorum members. */
   public boolean hasMajority() {
     return nodes.isMajorityWith(peers.ids());
   }
@@ -654,7 +658,7 @@ public final class ReplicatedStore {
     return refillTicks > 0 || isRejoining();
   }
 
-  /** As {@link #isRejoining}, if it was this node that stood still or was cut off. */
+  /** As {@link #isRejoining}, if it was this node that stalled or was cut off. */
   public boolean mayHaveBeenReplaced() {
     return recovery.mayHaveBeenReplaced();
   }
@@ -711,9 +715,9 @@ public final class ReplicatedStore {
     return row.stream() == row.lane().stream(options.random);
   }
 
-  /** Returns what the facts of each tenant hold. */
-  public StorageQuota account() {
-    return account;
+  /** Returns the storage quota, which counts the facts of each tenant. */
+  public StorageQuota quota() {
+    return quota;
   }
 
   /**
@@ -723,7 +727,7 @@ public final class ReplicatedStore {
    * @throws StorageQuota.FullException otherwise
    */
   public Row.Text admitted(Row.Text fact) {
-    account.admit(fact, fact(fact.kind(), fact.subject()));
+    quota.admit(fact, fact(fact.kind(), fact.subject()));
     return fact;
   }
 
@@ -743,11 +747,11 @@ public final class ReplicatedStore {
     if (startNanos != null && !hasMajority()) {
       texts.add("changes to expectations get 503, because " + nodes.describeMissing(peers.ids()));
     }
-    if (acknowledgements.hasUncopied()) {
+    if (writeQuorums.hasUncopied()) {
       texts.add(
           "some confirmed reports or mutes are only on this node's disk, because no other has stored them");
     }
-    String full = account.fullTenant();
+    String full = quota.fullTenant();
     if (full != null) {
       texts.add(
           "this node refuses new jobs and expectations of "
@@ -779,7 +783,7 @@ public final class ReplicatedStore {
       if (isStaying) {
         nodes.addOnceCaughtUp();
       }
-      acknowledgements.onCopied(inventory.isSaving() ? inventory.held() : List.of());
+      writeQuorums.onCopied(inventory.isSaving() ? inventory.held() : List.of());
     }
 
     @Override

@@ -40,17 +40,17 @@ final class RowAntiEntropy {
   /** A busy node asks each peer once a second, or less often if there are many. */
   private static final long BUSY_NANOS_PER_PEER = 250 * MILLI;
 
-  /** Strangers cause questions too, with a ping URL that does not exist. */
+  /** Unauthenticated callers cause questions too, with a ping URL that does not exist. */
   private static final long GAP_MILLIS = 5;
 
   private static final long RECENT_NANOS = 600 * SECOND;
 
-  /** What the rest of the memory does with the results. */
+  /** What the rest of the replicated store does with the results. */
   interface Host {
     /** Takes a page of the history. */
     void onRows(RowBatch batch);
 
-    /** The replica has taken these spans, and some facts have changed or are gone. */
+    /** The replica has taken these sequence ranges, and some facts have changed or are gone. */
     void onFacts(List<SequenceRange> ranges, List<Row> changed);
 
     /** This node now has all facts that a peer had when it answered. */

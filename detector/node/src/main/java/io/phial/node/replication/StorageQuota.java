@@ -7,9 +7,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Charges every fact to a tenant, in bytes, and decides whether a caller may add more. Removals
- * count until they are dropped. Only a caller's change is ever refused: what other nodes have
- * accepted, and what Phial concludes about it, is merely charged. Thread-safe.
+ * The storage quota. It charges every fact to a tenant, in bytes, and decides whether a caller may
+ * add more. Removals count until they are dropped. Only a caller's change is ever refused: what
+ * other nodes have accepted, and what Phial concludes about it, is merely charged. Thread-safe.
  *
  * <p>A tenant may hold a multiple of the free room (dynamic thresholds, Choudhury and Hahne 1998).
  * So a single one can use nearly all, and still leaves room for the next.
@@ -151,7 +151,7 @@ public final class StorageQuota {
     if (own / multiple < bytesMax - held.total()) {
       return true;
     }
-    // A listed job can double, and cannot be refused. Others must not pay for that.
+    // A registered job can double, and cannot be refused. Others must not pay for that.
     String largest = held.holders() == 0 ? tenant : held.largest();
     long admittedMax = bytesMax - bytesMax / (URGENT_MULTIPLE + 1);
     long total =

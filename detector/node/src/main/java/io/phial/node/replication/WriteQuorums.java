@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Decides when enough disks have some rows that their author may be told so. Only on the loop. */
+/**
+ * Decides when rows have reached a write quorum of disks, and may be acknowledged. Use it only on
+ * the loop.
+ */
 final class WriteQuorums {
   /** With one of them away, the other still answers. The rest get the broadcast. */
   private static final int PEERS_ASKED = 2;

@@ -23,8 +23,8 @@ public interface ReportSink {
   /**
    * Sends a report and waits for the owner's reply, on any thread. Never fails: without a reply,
    * the result is {@link Reply.Refused} after {@link Router#ANSWER_NANOS}, or after {@link
-   * Router#CONFIRMATION_NANOS} for a report that {@linkplain Report#isRetried is kept}. Only {@link
-   * Reply.Applied} allows an acknowledgement.
+   * Router#CONFIRMATION_NANOS} for a report that {@linkplain Report#isRetried is retried}. Only
+   * {@link Reply.Applied} allows an acknowledgement.
    *
    * @param sinceNanos the earliest time at which the input may have arrived; see {@link
    *     #inputSinceNanos}

@@ -292,7 +292,7 @@ public final class Routing implements ReportSink {
     return nanos > BlindPeriods.LATE_NANOS ? nanos : 0;
   }
 
-  /** Returns what an operator should know about the way of reports, one sentence each. */
+  /** Returns what an operator should know about the routing of reports, one sentence each. */
   public List<NodeProblem> problems() {
     List<NodeProblem> problems = new ArrayList<>();
     locked(
@@ -473,7 +473,9 @@ public final class Routing implements ReportSink {
     return shards.refusal(delayMillis == 0 ? 0 : tellOwner(id, delayMillis));
   }
 
-  /** Only the owner knows whether this client is listed, and has a deadline. Returns the delay. */
+  /**
+   * Only the owner knows whether this client is registered, and has a deadline. Returns the delay.
+   */
   private int tellOwner(String id, int delayMillis) {
     synchronized (lock) {
       long nowNanos = loop.nowNanos();

@@ -88,7 +88,7 @@ public final class FormatLevelGuard {
         + level;
   }
 
-  /** Restores the level if a node that did not know it has filled an empty store. */
+  /** Restores the level if a node that did not know it has filled an empty view store. */
   void restore() {
     knownLevel = Math.max(knownLevel, slots.formatLevel());
     if (slots.formatLevel() < knownLevel) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class SlotOwners {
   /** The origin of the current view. */
   enum Source {
-    /** Read from the shared store, so no other node judges the clients in this node's slots. */
+    /** Read from the view store, so no other node judges the clients in this node's slots. */
     STORE,
     /**
      * Computed during a partition from the last stored view, with the same epoch and only the
@@ -35,7 +35,7 @@ public final class SlotOwners {
   private final String selfId;
   private volatile @Nullable Reach reach;
   private volatile @Nullable Held held;
-  private volatile int life;
+  private volatile int timesDeclaredDead;
   private volatile boolean isStoreNew;
   private volatile BooleanSupplier isRejoining = () -> false;
   private volatile int firstFormatLevel = FormatLevels.SUPPORTED.lowest();
@@ -50,7 +50,7 @@ public final class SlotOwners {
     return current == null ? null : current.view();
   }
 
-  /** True while the current view comes from the shared store. */
+  /** True while the current view comes from the view store. */
   public boolean isConfirmed() {
     Held current = held;
     return current != null && current.source() == Source.STORE;
@@ -79,8 +79,8 @@ public final class SlotOwners {
   }
 
   /** How many times this node was declared dead. Used to discard replies to earlier requests. */
-  public int life() {
-    return life;
+  public int timesDeclaredDead() {
+    return timesDeclaredDead;
   }
 
   /** The current view's epoch; 0 before the first view. */
@@ -98,7 +98,7 @@ public final class SlotOwners {
     return current == null ? firstFormatLevel : current.formatLevel();
   }
 
-  /** True if this node has found the shared store without a view, so no other node was at work. */
+  /** True if this node has found the view store without a view, so no other node was running. */
   public boolean isStoreNew() {
     return isStoreNew;
   }
@@ -121,10 +121,11 @@ public final class SlotOwners {
   }
 
   /**
-   * Marks the view as outdated after this node was declared dead. It must be reread from the store.
+   * Marks the view as outdated after this node was declared dead. It must be reread from the view
+   * store.
    */
   public synchronized void outdate() {
-    life++;
+    timesDeclaredDead++;
     Held current = held;
     if (current != null) {
       held = new Held(current.view(), Source.OUTDATED);

@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
  * Keeps this node's view up to date, and writes the next view when this node is the coordinator.
  *
  * <p>The coordinator is the ALIVE node with the lowest id. If it does not act, the next node steps
- * in. Gossip decides membership; the shared store only decides which write came first. Hints
- * trigger an immediate read. In case one is lost, the view is also read whenever the store's epoch
+ * in. Gossip decides membership; the view store only decides which write came first. Hints trigger
+ * an immediate read. In case one is lost, the view is also read whenever the view store's epoch
  * differs from the local one.
  *
  * <p>A view needs only the majority of gossip's roster. The first node of a cluster that restarts
@@ -54,7 +54,7 @@ public final class ViewCoordinator extends VerticleBase {
   /** How long a node that was declared dead waits for a newer view before reusing the old one. */
   private static final long OUTDATED_NANOS = 30_000_000_000L;
 
-  /** How long a node that returns from the dead may need to join the store again. */
+  /** How long a node that was declared dead may need to join the view store again. */
   private static final long REJOIN_NANOS = 10_000_000_000L;
 
   /** Number of batches in which a leaving node hands over its slots. */
@@ -322,7 +322,7 @@ public final class ViewCoordinator extends VerticleBase {
     busy = true;
     unsure = true;
     readNanos = clock.getAsLong();
-    int life = slotOwners.life();
+    int timesDeclaredDead = slotOwners.timesDeclaredDead();
     store
         .readView()
         .onComplete(
@@ -330,8 +330,10 @@ public final class ViewCoordinator extends VerticleBase {
               busy = false;
               stopped |= result.succeeded() && !result.result().map(listener::accepts).orElse(true);
               // Discard a read that started before this node was declared dead: it came from the
-              // old store.
-              if (result.succeeded() && !stopped && life == slotOwners.life()) {
+              // old view store.
+              if (result.succeeded()
+                  && !stopped
+                  && timesDeclaredDead == slotOwners.timesDeclaredDead()) {
                 unsure = false;
                 storedEpoch = result.result().map(View::epoch).orElse(0L);
                 result.result().ifPresentOrElse(this::adopt, slotOwners::onEmptyStore);
@@ -375,8 +377,8 @@ public final class ViewCoordinator extends VerticleBase {
   }
 
   // After a partition, a stored view with the same epoch applies again. A node that was declared
-  // dead first waits for a newer one, because the old view may come from the minority's store,
-  // which is about to be discarded. That cannot be so if all its nodes are in this store.
+  // dead first waits for a newer one, because the old view may come from the minority's view store,
+  // which is about to be discarded. That cannot be so if all its nodes are in this view store.
   private boolean isNewsAgain(View view) {
     boolean since = outdated;
     outdated = slotOwners.isOutdated();
@@ -410,7 +412,7 @@ public final class ViewCoordinator extends VerticleBase {
     }
     View current = isUnconfirmed ? stored : slotOwners.view();
     List<NodeInfo> wanted = wanted(now.members(), current);
-    // Also update a store that lost its data or was merged from a minority.
+    // Also update a view store that lost its data or was merged from a minority.
     boolean known = current != null && storedEpoch >= current.epoch();
     if (wanted.isEmpty() || (known && wanted.equals(Objects.requireNonNull(current).nodes()))) {
       overdue = false;
@@ -420,8 +422,8 @@ public final class ViewCoordinator extends VerticleBase {
       overdue = true;
       overdueSinceNanos = clock.getAsLong();
     }
-    // The coordinator writes immediately. Its store may be unavailable, so the others step in by
-    // rank. All compute the same view, and the first write wins.
+    // The coordinator writes immediately. Its view store may be unavailable, so the others step in
+    // by rank. All compute the same view, and the first write wins.
     if (clock.getAsLong() - overdueSinceNanos < rank * STAND_IN_NANOS) {
       return;
     }
@@ -429,7 +431,7 @@ public final class ViewCoordinator extends VerticleBase {
   }
 
   /**
-   * True if other nodes share the store but gossip reaches none of them. This node must not
+   * True if other nodes share the view store but gossip reaches none of them. This node must not
    * overwrite their view.
    */
   private boolean isStranger(List<PeerStatus> members) {
@@ -469,7 +471,7 @@ public final class ViewCoordinator extends VerticleBase {
       if (member.node().id().equals(slotOwners.selfId())) {
         return member.state() == PeerState.ALIVE ? rank : -1;
       }
-      // A node that is not yet back in the store cannot write, so nobody waits for it.
+      // A node that is not yet back in the view store cannot write, so nobody waits for it.
       rank += member.state() == PeerState.ALIVE && !isRejoining(member.node().id()) ? 1 : 0;
     }
     return -1;
@@ -485,7 +487,9 @@ public final class ViewCoordinator extends VerticleBase {
     return null;
   }
 
-  /** A node cannot load slots until it is back in the store. Nobody would judge them till then. */
+  /**
+   * A node cannot load slots until it is back in the view store. Nobody would judge them till then.
+   */
   private boolean isRejoining(String node) {
     Set<String> inStore = deadNanos.containsKey(node) ? store.memberIds() : Set.of();
     return !inStore.isEmpty() && !inStore.contains(node);

@@ -82,7 +82,7 @@ public final class ViewLifecycle {
     viewCoordinator.ifPresent(ViewCoordinator::wake);
   }
 
-  /** Reads the view again after this node has rejoined the store. */
+  /** Reads the view again after this node has rejoined the view store. */
   public void reload() {
     viewCoordinator.ifPresent(ViewCoordinator::reload);
   }

@@ -14,27 +14,27 @@ class AdminWriterTest {
   /** Its clock may be behind the cluster's, so the mute would lose to an earlier removal. */
   @Test
   void shouldRefuseAMuteAtANodeThatHasNotJoinedYet() {
-    MemoriesFixture memories = new MemoriesFixture();
-    Mutes mutes = new Mutes(memories.node("n1").replicatedStore);
+    MemoriesFixture stores = new MemoriesFixture();
+    Mutes mutes = new Mutes(stores.node("n1").replicatedStore);
     var mute = new Mutes.Mute("db", Long.MAX_VALUE, "", "ada");
-    assertThatThrownBy(() -> memories.await(mutes.put(mute, new Author("ada", "*"))))
+    assertThatThrownBy(() -> stores.await(mutes.put(mute, new Author("ada", "*"))))
         .hasMessageContaining("this node is starting");
   }
 
   @Test
   void shouldNotBeginAChangeWhoseCallerHasBeenToldToTryAgain() {
-    MemoriesFixture memories = new MemoriesFixture();
-    MemoriesFixture.Node node = memories.node("n1");
+    MemoriesFixture stores = new MemoriesFixture();
+    MemoriesFixture.Node node = stores.node("n1");
     Expectations table = new Expectations(node.replicatedStore, List.of(), 1);
     node.start();
 
     Future<?> change =
         table.put(new Expectation("db", 0), false, new Author("ada", "*"), any -> true);
     node.isFrozen = true;
-    memories.pass(3_000);
+    stores.pass(3_000);
     node.isFrozen = false;
 
-    assertThatThrownBy(() -> memories.await(change)).hasMessageContaining("too slowly");
+    assertThatThrownBy(() -> stores.await(change)).hasMessageContaining("too slowly");
     assertThat(table.all()).isEmpty();
   }
 }

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class AlertEvaluatorTest {
   private static final long DAY_MILLIS = 86_400_000;
 
-  private final MemoriesFixture memories = new MemoriesFixture();
+  private final MemoriesFixture stores = new MemoriesFixture();
   private final Map<String, Node> nodes = new TreeMap<>();
   private final Map<String, Health> clients = new HashMap<>();
   private final List<String> chat = new ArrayList<>();
@@ -67,7 +67,7 @@ class AlertEvaluatorTest {
 
     Node(String id, long aheadMillis) throws ConfigException {
       this.id = id;
-      process = memories.node(id);
+      process = stores.node(id);
       process.aheadMillis = aheadMillis;
       var settings =
           Map.of(
@@ -187,10 +187,10 @@ class AlertEvaluatorTest {
     chat.clear();
     pager.clear();
     for (int i = 0; i < duration; i++) {
-      memories.pass(1_000);
+      stores.pass(1_000);
       nodes.values().stream()
           .filter(node -> !node.process.isFrozen)
-          .forEach(node -> memories.await(node.evaluator.turn()));
+          .forEach(node -> stores.await(node.evaluator.turn()));
     }
     return chat.stream().map(line -> line.replaceFirst("^([^:]*:[^:]*):.*", "$1")).toList();
   }
@@ -334,7 +334,7 @@ class AlertEvaluatorTest {
     assertThat(pass(15)).containsExactly("ALERT: pump");
 
     nodes.remove("n2").process.kill();
-    memories.destroy("n1");
+    stores.destroy("n1");
     clients.clear();
     Node first = new Node("n1", 0);
     set("other", Health.DEAD);
@@ -393,7 +393,7 @@ class AlertEvaluatorTest {
               step == Report.Run.Step.FAILURE ? Verdict.DEAD : Verdict.ALIVE,
               1,
               new byte[0]);
-      memories.await(
+      stores.await(
           replicatedStore.awaitDurable(
               jobs.save(job, List.of(new JobReport(step, 1, 0, "", "", new byte[0]))),
               ReplicatedStore.Quorum.TWO_OR_ONE));
@@ -420,8 +420,8 @@ class AlertEvaluatorTest {
     assertThat(pass(12)).isNotEmpty();
     Set<AlertTable.SavedAlert> before = Set.copyOf(nodes.remove("n1").evaluator.rows());
     assertThat(before).hasSize(20_000).allMatch(AlertTable.SavedAlert::isListed);
-    memories.destroy("n1");
-    memories.pass(30_000);
+    stores.destroy("n1");
+    stores.pass(30_000);
     assertThat(pass(8)).as("nothing is told again").isEmpty();
     assertThat(List.of(second, third))
         .allMatch(it -> before.equals(Set.copyOf(it.evaluator.rows())));

@@ -134,7 +134,7 @@ class AlertSenderTest {
   }
 
   @Test
-  void shouldTellOfAWiderFoldOnlyThoseWhoseClientsAreInIt() throws ConfigException {
+  void shouldTellOfAWiderGroupedAlertOnlyThoseWhoseClientsAreInIt() throws ConfigException {
     start("web http://ntfy/ prefix=shop/web-, bank http://ntfy/ prefix=bank/");
     add(Alert.Kind.MANY, "shop/", 0, "shop/db-1", "shop/db-2");
     add(Alert.Kind.MANY, "", 0, "loud/1", "bank/db");
@@ -156,7 +156,7 @@ class AlertSenderTest {
   }
 
   @Test
-  void shouldMentionAWiderFoldThatEndedWhileTheReceiverWasAway() throws ConfigException {
+  void shouldMentionAWiderGroupedAlertThatEndedWhileTheReceiverWasAway() throws ConfigException {
     start("bank http://ntfy/ prefix=bank/");
     away.add("bank");
     add(Alert.Kind.MANY, "", 0, "loud/1", "bank/db");

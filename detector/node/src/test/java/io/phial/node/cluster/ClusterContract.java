@@ -76,7 +76,8 @@ abstract class ClusterContract<C extends ViewStore> {
   }
 
   /**
-   * Asserts that every operation fails immediately, with a reason, while the store is not joined.
+   * Asserts that every operation fails immediately, with a reason, while the view store is not
+   * joined.
    */
   private void assertAway() {
     assertReason(Reason.AWAY, cluster.readView());
@@ -183,7 +184,7 @@ abstract class ClusterContract<C extends ViewStore> {
 
   @Test
   void shouldSurviveARejoin() throws Exception {
-    // Hazelcast may time out in the first attempt. The store must then try again by itself.
+    // Hazelcast may time out in the first attempt. The view store must then try again by itself.
     await(cluster.rejoin().otherwiseEmpty());
     until("usable", 60, cluster::isUsable);
     await(fill(cluster, 1, 1));

@@ -89,10 +89,10 @@ class FrozenStoreTest {
     byte[] proof =
         FROZEN.bytes(
             "proof",
-            seal.gate()
+            seal.authenticator()
                 .greeting(
                     new InetSocketAddress(
                         NetUtil.createInetAddressFromIpAddressString("10.0.0.1"), 5701)));
-    FROZEN.bytes("proof-answer", seal.gate().answer(proof));
+    FROZEN.bytes("proof-answer", seal.authenticator().answer(proof));
   }
 }

@@ -260,7 +260,7 @@ final class HazelcastClusterMembersTest {
 
   @Test
   @Order(9)
-  void shouldLeaveAMemberAloneThatJoinedAfterTheDeathOfItsFormerLife() {
+  void shouldLeaveAMemberAloneThatJoinedAfterTheDeathOfItsFormerIncarnation() {
     List<String> suspected = new ArrayList<>();
     MemberEviction eviction =
         new MemberEviction((hazelcast, member, reason) -> suspected.add(reason));

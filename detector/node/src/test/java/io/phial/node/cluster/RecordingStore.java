@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory store that the test controls. Operations complete immediately, wait for {@link
- * #answer}, or fail while the store is away. Results reflect the state at request time.
+ * An in-memory view store that the test controls. Operations complete immediately, wait for {@link
+ * #answer}, or fail while the view store is away. Results reflect the state at request time.
  */
 public final class RecordingStore implements ViewStore {
   /** Stands in for the disks. */
@@ -28,7 +28,7 @@ public final class RecordingStore implements ViewStore {
   public @Nullable View view;
   public boolean away;
 
-  /** Makes operations fail while the store appears healthy. */
+  /** Makes operations fail while the view store appears healthy. */
   public volatile boolean failing;
 
   public boolean holding;
@@ -36,7 +36,7 @@ public final class RecordingStore implements ViewStore {
 
   public int viewReads;
 
-  /** How many nodes share the store. */
+  /** How many nodes share the view store. */
   public int members = 1;
 
   public Set<String> memberIds = Set.of();

@@ -41,8 +41,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the memory of one node on a real file, with the default retention and a restart on day 50.
- * The first rows go on day 90, so it plays 120 days to see what follows.
+ * Runs the replicated store of one node on a real file, with the default retention and a restart on
+ * day 50. The first rows go on day 90, so it simulates 120 days to see what follows.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class HundredDaysOfMemoryTest {

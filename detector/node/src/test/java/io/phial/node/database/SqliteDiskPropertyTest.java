@@ -24,7 +24,8 @@ import net.jqwik.api.lifecycle.AfterContainer;
 import net.jqwik.api.lifecycle.BeforeContainer;
 
 /**
- * Rows share messages and transactions, so a text that could not be kept would block the others.
+ * Rows share messages and transactions, so a text that could not be made durable would block the
+ * others.
  */
 class SqliteDiskPropertyTest {
   private static Vertx vertx;

@@ -10,17 +10,17 @@ import org.junit.jupiter.api.Test;
 final class LoopTest {
   @Test
   void shouldGiveWorkSomeTimeAfterAPauseOfTheProcess() {
-    var memories = new MemoriesFixture();
-    MemoriesFixture.Node node = memories.node("n1").start();
+    var stores = new MemoriesFixture();
+    MemoriesFixture.Node node = stores.node("n1").start();
     Future<?> result = node.within(3_000, Promise.promise().future());
 
     node.isFrozen = true;
-    memories.pass(5_000);
+    stores.pass(5_000);
     node.isFrozen = false;
-    memories.pass(1_000);
+    stores.pass(1_000);
     assertThat(result.isComplete()).isFalse();
 
-    memories.pass(2_000);
+    stores.pass(2_000);
     assertThat(result.failed()).isTrue();
   }
 }

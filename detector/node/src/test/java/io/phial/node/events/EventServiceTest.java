@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** Follows events from the node that decides them to the readers of three nodes. */
 class EventServiceTest {
-  private final MemoriesFixture memories = new MemoriesFixture();
+  private final MemoriesFixture stores = new MemoriesFixture();
   private final View view = ShardsFixture.view("n1", "n2", "n3");
   private final Map<String, Node> nodes = new TreeMap<>();
   private Node n1 = new Node("n1");
@@ -37,7 +37,7 @@ class EventServiceTest {
     final EventJournal journal;
 
     Node(String id) {
-      process = memories.node(id);
+      process = stores.node(id);
       shards = new ShardsFixture(id, new RecordingStore());
       shards.adopt(view);
       events = new EventService(process.replicatedStore, this::gossip, shards.slotOwners, 100);
@@ -65,7 +65,7 @@ class EventServiceTest {
 
     void say(String client, String to) {
       events.offer(event(VerdictEvent.Kind.CLIENT, client, to), false);
-      memories.pass(20);
+      stores.pass(20);
     }
 
     void see(String node, String to) {
@@ -95,7 +95,7 @@ class EventServiceTest {
 
   private void pass(int seconds) {
     for (int i = 0; i < seconds; i++) {
-      memories.pass(1_000);
+      stores.pass(1_000);
       nodes.values().forEach(node -> node.shards.turn());
     }
   }
@@ -182,10 +182,10 @@ class EventServiceTest {
     n1.process.isOnBus = false;
     n2.process.isOnBus = false;
     n3 = new Node("n3");
-    memories.pass(3_100);
-    Row missed = memories.await(n1.process.replicatedStore.latestVerdicts(1)).get(0);
+    stores.pass(3_100);
+    Row missed = stores.await(n1.process.replicatedStore.latestVerdicts(1)).get(0);
     n3.process.replicatedStore.onRows(
-        memories.await(n1.process.replicatedStore.onFetch(SequenceRange.of(missed))));
+        stores.await(n1.process.replicatedStore.onFetch(SequenceRange.of(missed))));
     assertThat(n3.journal.isLoaded()).isFalse();
     read.complete();
     pass(30);
@@ -214,7 +214,7 @@ class EventServiceTest {
     pass(5);
     assertThat(n2.read()).containsExactly("n1 DEAD");
     assertThat(n3.read()).containsExactly("n1 DEAD");
-    assertThat(memories.await(n3.process.replicatedStore.latestVerdicts(9)))
+    assertThat(stores.await(n3.process.replicatedStore.latestVerdicts(9)))
         .extracting(Row::node)
         .containsExactly("n2");
   }

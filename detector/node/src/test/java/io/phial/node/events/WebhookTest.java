@@ -41,9 +41,9 @@ class WebhookTest {
 
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private final EventJournal journal = new EventJournal(8);
-  private final MemoriesFixture memories = new MemoriesFixture();
-  private final MemoriesFixture.Node firstNode = memories.node("n1").start();
-  private final MemoriesFixture.Node secondNode = memories.node("n2").start();
+  private final MemoriesFixture stores = new MemoriesFixture();
+  private final MemoriesFixture.Node firstNode = stores.node("n1").start();
+  private final MemoriesFixture.Node secondNode = stores.node("n2").start();
   private volatile ReplicatedStore marks = firstNode.replicatedStore;
   private final List<String> bodies = new CopyOnWriteArrayList<>();
   private final List<String> wrong = new CopyOnWriteArrayList<>();
@@ -140,7 +140,7 @@ class WebhookTest {
         () -> {
           firstNode.kill();
           secondNode.kill();
-          marks = memories.node("n3").start().replicatedStore;
+          marks = stores.node("n3").start().replicatedStore;
           second = hook(marks);
           mine = second;
         });
@@ -155,7 +155,7 @@ class WebhookTest {
   }
 
   private void step() {
-    memories.pass(5);
+    stores.pass(5);
     long now = System.nanoTime();
     first.step(mine == first, now);
     second.step(mine == second, now);

@@ -23,11 +23,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A port whose event loop stands still while a crowd connects. */
+/** A port whose event loop stalls during a burst of connections. */
 @Timeout(60)
 class AcceptQueueTest {
   private static final int BATCH = 16;
-  private static final int CROWD = 60;
+  private static final int BURST = 60;
 
   private final Vertx vertx =
       BudgetedTransport.open(new VertxOptions().setPreferNativeTransport(true));
@@ -59,17 +59,17 @@ class AcceptQueueTest {
             context.nettyEventLoop(), backlog, millis -> "" + millis, refused::incrementAndGet));
     context.runOnContext(stall -> stallEnds.join());
 
-    for (int i = 0; i < CROWD; i++) {
+    for (int i = 0; i < BURST; i++) {
       connect(port);
     }
 
     List<Integer> delays = new ArrayList<>();
-    for (Socket socket : sockets.subList(BATCH, CROWD)) {
+    for (Socket socket : sockets.subList(BATCH, BURST)) {
       delays.add(Integer.valueOf(answer(socket)));
     }
     assertThat(delays).allMatch(millis -> millis >= 250 && millis <= 8_000);
     assertThat(delays.stream().distinct()).as("they are spread").hasSizeGreaterThan(10);
-    Await.until(refused::get, CROWD - BATCH);
+    Await.until(refused::get, BURST - BATCH);
     Await.until(() -> (int) (files.clientsMax() - files.clientsLeft()), BATCH);
 
     stallEnds.complete(true);

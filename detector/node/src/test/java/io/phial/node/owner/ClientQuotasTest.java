@@ -31,7 +31,7 @@ class ClientQuotasTest {
   private final Shard shard = new Shard(ShardOptions.defaults(), quotas, (row, change) -> {}, 0);
 
   private String register(String id, Caller caller) {
-    var refused = quotas.list(shard, id, caller, false, () -> shard.register(udp(id), 0));
+    var refused = quotas.register(shard, id, caller, false, () -> shard.register(udp(id), 0));
     return refused == null ? "" : refused.reason();
   }
 
@@ -180,7 +180,7 @@ class ClientQuotasTest {
   void shouldLetAClientWhoseRecordIsUnreadReconnectBeyondTheQuota() {
     assertThat(accepted(i -> register("shop/" + i))).isEqualTo(89);
     Runnable add = () -> shard.register(tcp("shop/known"), 0);
-    assertThat(quotas.list(shard, "shop/known", Caller.UNKNOWN, true, add)).isNull();
+    assertThat(quotas.register(shard, "shop/known", Caller.UNKNOWN, true, add)).isNull();
   }
 
   @Test

@@ -23,8 +23,8 @@ class ExpectationSharesTest {
   private static final Author BANK = new Author("bank", "bank/");
   private static final Author EVIL = new Author("evil", "evil/");
 
-  private final MemoriesFixture memories = new MemoriesFixture();
-  private final MemoriesFixture.Node node = memories.node("n1");
+  private final MemoriesFixture stores = new MemoriesFixture();
+  private final MemoriesFixture.Node node = stores.node("n1");
   private final Expectations table = new Expectations(node.replicatedStore, List.of(), 1);
 
   @BeforeEach
@@ -41,12 +41,12 @@ class ExpectationSharesTest {
     for (int i = 0; i < 1_000; i++) {
       put("evil/" + i, EVIL);
     }
-    memories.await(put("bank/db", BANK));
+    stores.await(put("bank/db", BANK));
     assertThat(table.all()).containsKey("bank/db");
   }
 
   private void fill() {
-    for (int i = 0; node.replicatedStore.account().shareUsed() < 8.0 / 9; i++) {
+    for (int i = 0; node.replicatedStore.quota().shareUsed() < 8.0 / 9; i++) {
       node.replicatedStore.declare(new Row.Text(StorageQuota.MUTE, "evil/" + i, "", "{}"));
     }
   }
@@ -54,15 +54,15 @@ class ExpectationSharesTest {
   @Test
   void shouldFreeTheRoomOfAPrefixWithItsRemovals() {
     var clearing = new PrefixPurge(node.replicatedStore, table, task -> {});
-    List.of("evil/a", "evil", "evilly/a").forEach(id -> memories.await(put(id, EVIL)));
+    List.of("evil/a", "evil", "evilly/a").forEach(id -> stores.await(put(id, EVIL)));
     fill();
 
-    memories.await(clearing.clear("evil/", BANK));
-    memories.await(node.replicatedStore.loop().timer(6_000));
+    stores.await(clearing.clear("evil/", BANK));
+    stores.await(node.replicatedStore.loop().timer(6_000));
 
     assertThat(table.all()).containsOnlyKeys("evil", "evilly/a");
     assertThat(node.replicatedStore.facts(StorageQuota.MUTE)).isEmpty();
-    memories.await(put("evil/more", EVIL));
+    stores.await(put("evil/more", EVIL));
   }
 
   @Test
@@ -70,9 +70,9 @@ class ExpectationSharesTest {
     Expectation job = Expectation.of("evil/job", Map.of("interval", "1d"));
     List<Double> used = new ArrayList<>();
     for (String secret : List.of("first", "second", "third")) {
-      memories.await(
+      stores.await(
           table.put(job.withSecretHash(Expectation.hashOf(secret)), true, EVIL, any -> true));
-      used.add(node.replicatedStore.account().shareUsed());
+      used.add(node.replicatedStore.quota().shareUsed());
     }
 
     assertThat(used).containsOnly(used.get(0));
@@ -83,7 +83,7 @@ class ExpectationSharesTest {
   @Test
   void shouldLeaveAClientOutOfTheGroupWithItsName() {
     for (String prefix : List.of("billing/", "web-")) {
-      memories.await(table.put(new Expectation(prefix, 1), false, EVIL, any -> true));
+      stores.await(table.put(new Expectation(prefix, 1), false, EVIL, any -> true));
     }
 
     for (String id : List.of("billing", "billing/a", "billings", "web", "web-", "web-1")) {
@@ -115,7 +115,7 @@ class ExpectationSharesTest {
               "" + authors.indexOf(name),
               "runbook",
               "https://a");
-      memories.await(
+      stores.await(
           table.put(Expectation.of("shop", options), false, new Author(name, ""), any -> true));
     }
 
@@ -129,13 +129,13 @@ class ExpectationSharesTest {
   @Test
   void shouldKeepRoomInTheTableForOtherTenants() {
     fill();
-    assertThatThrownBy(() -> memories.await(put("evil/more", EVIL)))
+    assertThatThrownBy(() -> stores.await(put("evil/more", EVIL)))
         .hasMessageContaining("of the tenant evil: it holds 88 %");
     assertThat(node.replicatedStore.problems())
         .singleElement()
         .asString()
         .contains("the tenant evil");
-    memories.await(put("bank/db", BANK));
+    stores.await(put("bank/db", BANK));
     assertThat(table.all()).containsKey("bank/db").doesNotContainKey("evil/more");
   }
 }

@@ -18,8 +18,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MutedAlertsTest {
   private static final Author ALL = new Author("ann", "*");
 
-  private final MemoriesFixture memories = new MemoriesFixture();
-  private final MemoriesFixture.Node node = memories.node("n1");
+  private final MemoriesFixture stores = new MemoriesFixture();
+  private final MemoriesFixture.Node node = stores.node("n1");
   private final Mutes mutes = new Mutes(node.replicatedStore);
   private final long end = node.start().epochMillis() + 3_600_000;
 
@@ -42,15 +42,15 @@ class MutedAlertsTest {
     "*, PHIAL, n1, true"
   })
   void shouldCoverOnlyWholeSubjects(String prefix, Kind kind, String subject, boolean isMuted) {
-    memories.await(mutes.put(new Mute(prefix, end, "", ""), ALL));
+    stores.await(mutes.put(new Mute(prefix, end, "", ""), ALL));
     assertThat(mutes.until(row(kind, subject, 1), end - 1)).isEqualTo(isMuted ? end : 0);
     assertThat(mutes.until(row(kind, subject, 1), end)).isZero();
   }
 
   @Test
   void shouldMuteAFoldOnlyWhileAllItsClientsAreMuted() {
-    memories.await(mutes.put(new Mute("shop/web-", end, "", ""), ALL));
-    memories.await(mutes.put(new Mute("shop/db", end + 1, "", ""), ALL));
+    stores.await(mutes.put(new Mute("shop/web-", end, "", ""), ALL));
+    stores.await(mutes.put(new Mute("shop/db", end + 1, "", ""), ALL));
     assertThat(mutes.until(row(Kind.MANY, "shop/", 2, "shop/web-1", "shop/db"), 0)).isEqualTo(end);
     assertThat(mutes.until(row(Kind.MANY, "shop/", 2, "shop/web-1", "shop/cart"), 0)).isZero();
     assertThat(mutes.until(row(Kind.MANY, "shop/", 2, "shop/web-1"), 0))
@@ -60,7 +60,7 @@ class MutedAlertsTest {
 
   @Test
   void shouldNotSendWhatRecoveredDuringTheMute() {
-    memories.await(mutes.put(new Mute("shop/web-", end, "", ""), ALL));
+    stores.await(mutes.put(new Mute("shop/web-", end, "", ""), ALL));
     SavedAlert failing = row(Kind.MANY, "shop/", 1, "shop/web-1");
     SavedAlert recovering =
         new SavedAlert(
@@ -75,16 +75,16 @@ class MutedAlertsTest {
 
   @Test
   void shouldAlsoEndAMuteThatThisNodeHasNotHeardOf() {
-    MemoriesFixture.Node other = memories.node("n2");
+    MemoriesFixture.Node other = stores.node("n2");
     Mutes copy = new Mutes(other.replicatedStore);
     other.start();
-    memories.await(mutes.put(new Mute("shop", end, "first", ""), ALL));
+    stores.await(mutes.put(new Mute("shop", end, "first", ""), ALL));
     other.isCutOff = true;
-    memories.await(copy.put(new Mute("shop", end, "second", ""), ALL));
-    memories.pass(1_000);
-    memories.await(mutes.end("shop", 0, ALL));
+    stores.await(copy.put(new Mute("shop", end, "second", ""), ALL));
+    stores.pass(1_000);
+    stores.await(mutes.end("shop", 0, ALL));
     other.isCutOff = false;
-    memories.pass(30_000);
+    stores.pass(30_000);
 
     assertThat(mutes.active()).isEmpty();
     assertThat(copy.active()).isEmpty();
@@ -93,26 +93,26 @@ class MutedAlertsTest {
   @Test
   void shouldBringTheLongestMuteToANodeThatStartsLater() {
     String longest = "\"".repeat(128);
-    memories.await(mutes.put(new Mute(longest, end, longest, ""), ALL));
-    MemoriesFixture.Node other = memories.node("n2");
+    stores.await(mutes.put(new Mute(longest, end, longest, ""), ALL));
+    MemoriesFixture.Node other = stores.node("n2");
     Mutes copy = new Mutes(other.replicatedStore);
     other.start();
-    memories.pass(2_000);
+    stores.pass(2_000);
     assertThat(copy.active()).containsExactly(new Mute(longest, end, longest, ALL.name()));
   }
 
   @Test
   void shouldKeepAPlannedMuteApartFromThePresentOne() {
     SavedAlert failing = row(Kind.CLIENT, "shop/db", 1);
-    memories.await(mutes.put(new Mute("shop", end + 10, end + 20, "upgrade", ""), ALL));
-    memories.await(mutes.put(new Mute("shop", end, "", ""), ALL));
+    stores.await(mutes.put(new Mute("shop", end + 10, end + 20, "upgrade", ""), ALL));
+    stores.await(mutes.put(new Mute("shop", end, "", ""), ALL));
     assertThat(mutes.until(failing, end - 1)).isEqualTo(end);
 
-    memories.await(mutes.end("shop", 0, ALL));
+    stores.await(mutes.end("shop", 0, ALL));
 
     assertThat(mutes.until(failing, end - 1)).isZero();
     assertThat(mutes.until(failing, end + 10)).isEqualTo(end + 20);
-    assertThat(memories.await(mutes.end("shop", end + 10, ALL))).isTrue();
+    assertThat(stores.await(mutes.end("shop", end + 10, ALL))).isTrue();
     assertThat(mutes.active()).isEmpty();
   }
 }

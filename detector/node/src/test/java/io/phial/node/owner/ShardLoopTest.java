@@ -167,7 +167,7 @@ class ShardLoopTest {
         .containsExactly(BlindCause.LATE_REPORTS);
   }
 
-  private void registerCrowd(int clients) {
+  private void registerFleet(int clients) {
     IntStream.iterate(0, i -> i + 1)
         .mapToObj(i -> "crowd-" + i)
         .filter(other -> parts.shards.ofId(other).equals(shard))
@@ -177,7 +177,7 @@ class ShardLoopTest {
 
   @Test
   void shouldNotStallItselfWithAFloodOfVerdicts() {
-    registerCrowd(3_000);
+    registerFleet(3_000);
     long crashNanos = parts.nowNanos;
     parts.publishNanos = 500_000;
     tick(Duration.ofSeconds(30));
@@ -187,7 +187,7 @@ class ShardLoopTest {
 
   @Test
   void shouldSaySoWhenItIsFarBehindWithItsVerdicts() {
-    registerCrowd(19_000);
+    registerFleet(19_000);
     parts.publishNanos = 3_000_000;
     tick(Duration.ofSeconds(30));
     assertThat(shard.shard().blindness(parts.nowNanos)).isEmpty();

@@ -74,10 +74,10 @@ public final class ShardsFixture {
   long publishNanos;
 
   private final RecordingStore store;
-  private final MemoriesFixture memories = new MemoriesFixture();
+  private final MemoriesFixture stores = new MemoriesFixture();
   private final ClientStore clients =
       new ClientStore(
-          memories.node("n1").start().replicatedStore,
+          stores.node("n1").start().replicatedStore,
           Nanos.SECOND,
           new RecordingStore(),
           new RecordingStore(),
@@ -275,7 +275,7 @@ public final class ShardsFixture {
     shards.ofSlot(report.slot()).offer((loop, now) -> loop.owner().onDelivery(delivery, now));
     turn();
     if (lastReply == null) {
-      memories.pass(20);
+      stores.pass(20);
       turn();
     }
     return Objects.requireNonNull(lastReply);

@@ -23,7 +23,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /**
- * Checks that data from the store, files and other nodes is either parsed or rejected as
+ * Checks that data from the view store, files and other nodes is either parsed or rejected as
  * documented. A corrupt value must not stop a node.
  */
 class StoredBytesFuzzTest {

@@ -60,7 +60,7 @@ class ReadinessTest {
   }
 
   @Test
-  void shouldStayReadyWhenTheStoreIsAwayFromAll() {
+  void shouldStayReadyWhenTheViewStoreIsAwayFromAll() {
     parts.adopt(ShardsFixture.view("n1", "n2", "n3"));
     store.away = true;
     assertThat(isReady()).isTrue();

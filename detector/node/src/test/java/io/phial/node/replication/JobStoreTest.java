@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class JobStoreTest {
-  private final MemoriesFixture memories = new MemoriesFixture();
+  private final MemoriesFixture stores = new MemoriesFixture();
   private List<MemoriesFixture.Node> nodes = List.of();
 
   private static ClientRecord job(Verdict verdict) {
@@ -27,32 +27,32 @@ final class JobStoreTest {
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
   void shouldKeepADeadOverASuspectThatAnotherNodeDrewFromTheSameRun(int judgeOfDeath) {
-    var nodes = List.of(memories.node("n1"), memories.node("n2"));
+    var nodes = List.of(stores.node("n1"), stores.node("n2"));
     var facts =
         nodes.stream().map(it -> new JobStore(it.replicatedStore, SECOND, ids -> {})).toList();
     nodes.forEach(MemoriesFixture.Node::start);
     var run = new JobReport(Step.SUCCESS, SECOND, 0, "", "", new byte[0]);
     facts.get(0).save(job(Verdict.ALIVE), List.of(run));
-    memories.pass(5_000);
+    stores.pass(5_000);
     facts.forEach(it -> it.take("backup"));
 
     nodes.get(0).isCutOff = true;
     facts.get(judgeOfDeath).save(job(Verdict.DEAD), List.of());
     facts.get(1 - judgeOfDeath).save(job(Verdict.SUSPECT), List.of());
-    memories.pass(5_000);
+    stores.pass(5_000);
     nodes.get(0).isCutOff = false;
-    memories.pass(30_000);
+    stores.pass(30_000);
 
     assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(Verdict.DEAD);
   }
 
   private List<JobStore> threeNodesWithAJob() {
-    nodes = List.of(memories.node("n1"), memories.node("n2"), memories.node("n3"));
+    nodes = List.of(stores.node("n1"), stores.node("n2"), stores.node("n3"));
     var facts =
         nodes.stream().map(it -> new JobStore(it.replicatedStore, 60 * SECOND, ids -> {})).toList();
     nodes.forEach(MemoriesFixture.Node::start);
     facts.get(0).save(job(Verdict.ALIVE), run(Step.SUCCESS));
-    memories.pass(5_000);
+    stores.pass(5_000);
     facts.forEach(it -> it.take("backup"));
     return facts;
   }
@@ -65,10 +65,10 @@ final class JobStoreTest {
   void shouldNotReviveAJobWhoseOwnerHasYetToTakeItsRetirement() {
     List<JobStore> facts = threeNodesWithAJob();
     facts.get(0).save(job(Verdict.LEFT), List.of());
-    memories.pass(1_000);
+    stores.pass(1_000);
 
     facts.get(1).save(job(Verdict.DEAD), List.of());
-    memories.pass(1_000);
+    stores.pass(1_000);
 
     assertThat(facts).noneMatch(it -> it.contains("backup"));
   }
@@ -81,13 +81,13 @@ final class JobStoreTest {
   void shouldEndTheLateCopyOfAFailureWithItsRepeat() {
     List<JobStore> facts = threeNodesWithAJob();
     nodes.get(1).isCutOff = true;
-    memories.pass(3_000);
+    stores.pass(3_000);
     facts.get(0).save(reported(Verdict.DEAD, 0), run(Step.FAILURE));
-    memories.pass(3_000);
+    stores.pass(3_000);
     facts.get(1).save(reported(Verdict.DEAD, 5_000), run(Step.FAILURE));
     facts.get(0).save(reported(Verdict.ALIVE, 0), run(Step.SUCCESS));
     nodes.get(1).isCutOff = false;
-    memories.pass(30_000);
+    stores.pass(30_000);
 
     assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(Verdict.ALIVE);
   }
@@ -97,13 +97,13 @@ final class JobStoreTest {
   void shouldLetASuccessEndAnUnknownFailureOnlyOnceTheNodesHaveMet(boolean haveMet, Verdict end) {
     List<JobStore> facts = threeNodesWithAJob();
     nodes.get(2).isCutOff = true;
-    memories.pass(3_000);
+    stores.pass(3_000);
     facts.get(2).save(reported(Verdict.DEAD, 0), run(Step.FAILURE));
-    memories.pass(10_000);
+    stores.pass(10_000);
     nodes.get(2).isCutOff = !haveMet;
     facts.get(0).save(reported(Verdict.ALIVE, 0), run(Step.SUCCESS));
     nodes.get(2).isCutOff = false;
-    memories.pass(30_000);
+    stores.pass(30_000);
 
     assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(end);
   }
@@ -112,14 +112,14 @@ final class JobStoreTest {
   void shouldNotLetASuccessThatHasWaitedEndALaterFailure() {
     List<JobStore> facts = threeNodesWithAJob();
     facts.get(0).save(job(Verdict.DEAD), run(Step.FAILURE));
-    memories.pass(1_000);
+    stores.pass(1_000);
 
     ClientRecord late = job(Verdict.ALIVE);
     facts
         .get(1)
         .save(
             late.with(Verdict.ALIVE, null, late.lastSeenEpochMillis() + 2_000), run(Step.SUCCESS));
-    memories.pass(1_000);
+    stores.pass(1_000);
 
     assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(Verdict.DEAD);
   }

@@ -24,7 +24,9 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** The memories of a few nodes, without threads, sockets or files. The test moves the time. */
+/**
+ * The replicated stores of a few nodes, without threads, sockets or files. The test moves the time.
+ */
 public final class MemoriesFixture {
   private static final long AWAIT_MILLIS_MAX = 20_000;
 

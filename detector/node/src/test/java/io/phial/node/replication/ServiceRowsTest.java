@@ -13,21 +13,21 @@ import org.junit.jupiter.api.Test;
 
 /** Tests how the states of services get from one disk to the next owner. */
 final class ServiceRowsTest {
-  private final MemoriesFixture memories = new MemoriesFixture();
-  private final Node n1 = memories.node("n1").start();
-  private final Node n2 = memories.node("n2").start();
+  private final MemoriesFixture stores = new MemoriesFixture();
+  private final Node n1 = stores.node("n1").start();
+  private final Node n2 = stores.node("n2").start();
 
   private Row write(Node node, String id, String state, long version) {
     Row row =
         node.replicatedStore.append(
             ReplicationLane.VERDICTS, version, new Row.Text(Row.SERVICE, id, state, "{}"), 1);
-    memories.pass(20);
+    stores.pass(20);
     return row;
   }
 
   private List<String> read(Node node) {
-    memories.await(node.replicatedStore.refresh());
-    return memories
+    stores.await(node.replicatedStore.refresh());
+    return stores
         .await(node.replicatedStore.readStates(IntStream.range(0, Slots.COUNT).toArray()))
         .rows()
         .stream()
@@ -39,15 +39,15 @@ final class ServiceRowsTest {
   @Test
   void shouldKeepTheHigherVersionWhicheverDiskStartsFirst() {
     write(n1, "a", "ALIVE", 4);
-    memories.pass(1_000);
+    stores.pass(1_000);
     n1.kill();
-    memories.await(
+    stores.await(
         n2.replicatedStore.awaitDurable(
             List.of(write(n2, "a", "LEFT", 11)), ReplicatedStore.Quorum.TWO_OR_ONE));
     n2.kill();
-    Node first = memories.node("n1").start();
+    Node first = stores.node("n1").start();
     write(first, "a", "DEAD", 6);
-    Node second = memories.node("n2").start();
+    Node second = stores.node("n2").start();
     assertThat(read(first)).isEqualTo(read(second)).containsExactly("a LEFT");
   }
 
@@ -56,8 +56,8 @@ final class ServiceRowsTest {
     IntStream.range(0, 20_000)
         .forEach(i -> n1.replicatedStore.append(new Row.Text("run", "job", "", "{}")));
     write(n1, "a", "ALIVE", 4);
-    memories.pass(2_000);
-    Node empty = memories.node("n3").start();
+    stores.pass(2_000);
+    Node empty = stores.node("n3").start();
     assertThat(read(empty)).containsExactly("a ALIVE");
     assertThat(empty.replicatedStore.completeClock()).isZero();
   }
@@ -65,7 +65,7 @@ final class ServiceRowsTest {
   @Test
   void shouldReadFromOtherNodesWhileItsDiskHangs() {
     write(n1, "a", "ALIVE", 4);
-    memories.pass(1_000);
+    stores.pass(1_000);
     n2.disk.hangs = true;
     assertThat(read(n2)).containsExactly("a ALIVE");
   }
@@ -75,9 +75,9 @@ final class ServiceRowsTest {
     n1.disk.hangs = true;
     write(n1, "a", "ALIVE", 4);
     assertThat(n1.replicatedStore.isDiskBehind()).isFalse();
-    memories.pass(1_400);
+    stores.pass(1_400);
     assertThat(n1.replicatedStore.isDiskBehind()).isTrue();
-    memories.pass(10_000);
+    stores.pass(10_000);
     assertThat(n1.replicatedStore.isDiskBehind()).isFalse();
   }
 
@@ -85,66 +85,66 @@ final class ServiceRowsTest {
   void shouldNotLetAnOldDiskReviveAServiceThatWasPruned() {
     write(n2, "gone", "ALIVE", 4);
     write(n2, "stays", "ALIVE", 4);
-    memories.pass(1_000);
+    stores.pass(1_000);
     n2.isCutOff = true;
     write(n2, "unshared", "ALIVE", 4);
     write(n1, "gone", Row.REMOVED, 11);
-    memories.pass(1_000);
+    stores.pass(1_000);
     n2.kill();
-    memories.skip(8 * 86_400_000L);
-    memories.pass(3_700_000);
+    stores.skip(8 * 86_400_000L);
+    stores.pass(3_700_000);
     assertThat(read(n1)).containsExactly("stays ALIVE");
 
-    Node old = memories.node("n2");
+    Node old = stores.node("n2");
     AtomicInteger reloads = new AtomicInteger();
     old.replicatedStore.whenStatesAreDiscarded(reloads::incrementAndGet);
     assertThat(read(old.start())).containsExactly("stays ALIVE", "unshared ALIVE");
-    memories.pass(30_000);
+    stores.pass(30_000);
     assertThat(reloads).hasValue(1);
     assertThat(read(n1)).containsExactly("stays ALIVE", "unshared ALIVE");
     n1.kill();
-    assertThat(read(memories.node("n2").start())).containsExactly("stays ALIVE", "unshared ALIVE");
+    assertThat(read(stores.node("n2").start())).containsExactly("stays ALIVE", "unshared ALIVE");
   }
 
   @Test
   void shouldNotReviveAPrunedServiceThroughANodeThatIsRefillingItsDisk() {
     write(n2, "gone", "ALIVE", 4);
     write(n2, "stays", "ALIVE", 4);
-    memories.pass(1_000);
+    stores.pass(1_000);
     n2.kill();
     write(n1, "gone", Row.REMOVED, 11);
-    memories.skip(8 * 86_400_000L);
-    memories.pass(3_700_000);
-    Node refilling = memories.node("n3").start();
-    memories.pass(2);
+    stores.skip(8 * 86_400_000L);
+    stores.pass(3_700_000);
+    Node refilling = stores.node("n3").start();
+    stores.pass(2);
     n1.isOnBus = false;
 
-    Node old = memories.node("n2").start();
-    memories.pass(10_000);
+    Node old = stores.node("n2").start();
+    stores.pass(10_000);
     n1.isOnBus = true;
-    memories.pass(30_000);
+    stores.pass(30_000);
 
     assertThat(read(old)).isEqualTo(read(refilling)).containsExactly("stays ALIVE");
   }
 
   @Test
   void shouldBeRejoiningUntilItHasTheRowsOfTheOtherSide() {
-    memories.node("n3").start();
-    memories.pass(5_000);
+    stores.node("n3").start();
+    stores.pass(5_000);
     n2.isCutOff = true;
     n2.isOnBus = false;
     write(n1, "a", "LEFT", 11);
-    memories.pass(5_000);
+    stores.pass(5_000);
     assertThat(n1.replicatedStore.isRejoining()).isFalse();
 
     n2.isCutOff = false;
     assertThat(n1.replicatedStore.isRejoining()).isTrue();
-    memories.pass(3_000);
+    stores.pass(3_000);
     assertThat(n1.replicatedStore.mayHaveBeenReplaced()).isFalse();
     assertThat(n2.replicatedStore.mayHaveBeenReplaced()).isTrue();
 
     n2.isOnBus = true;
-    memories.pass(7_000);
+    stores.pass(7_000);
     assertThat(List.of(n1, n2)).noneMatch(node -> node.replicatedStore.isRejoining());
   }
 }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class StorageQuotaTest {
   private static final String GROUP = "{\"min\":\"2\"}";
 
-  private final StorageQuota account = new StorageQuota(16 << 20);
+  private final StorageQuota quota = new StorageQuota(16 << 20);
 
   private static Row row(String kind, String subject, String state, String details) {
     return new Row(
@@ -25,8 +25,8 @@ class StorageQuotaTest {
   }
 
   private void fill(String id, Row fact) {
-    while (account.refusal(id) == null) {
-      account.charge(fact, 1);
+    while (quota.refusal(id) == null) {
+      quota.charge(fact, 1);
     }
   }
 
@@ -34,11 +34,11 @@ class StorageQuotaTest {
   void shouldLetOneTenantUseNearlyAllButLeaveRoomForTheNext() {
     fill("shop/a", row(StorageQuota.MUTE, "shop/*\n17", Row.REMOVED, "{}"));
 
-    assertThat(account.shareUsed()).isBetween(0.88, 0.9);
-    assertThat(account.fullTenant()).isEqualTo("shop");
-    assertThat(account.refusal("shop/b")).contains("the tenant shop", "88 %", "16 MiB");
-    assertThat(account.refusal("bank/a")).isNull();
-    assertThat(account.refusal("shop")).isNull();
+    assertThat(quota.shareUsed()).isBetween(0.88, 0.9);
+    assertThat(quota.fullTenant()).isEqualTo("shop");
+    assertThat(quota.refusal("shop/b")).contains("the tenant shop", "88 %", "16 MiB");
+    assertThat(quota.refusal("bank/a")).isNull();
+    assertThat(quota.refusal("shop")).isNull();
   }
 
   @Test
@@ -46,46 +46,46 @@ class StorageQuotaTest {
     Row group = row(StorageQuota.EXPECTATION, "shop/web", "", GROUP);
     fill("shop/a", group);
 
-    account.admit(
+    quota.admit(
         row(StorageQuota.EXPECTATION, "shop/web", "", GROUP + "x".repeat(240)).text(), group);
-    account.admit(row(StorageQuota.MUTE, "shop/", "", "{}").text(), null);
+    quota.admit(row(StorageQuota.MUTE, "shop/", "", "{}").text(), null);
     Row.Text probe =
         row(StorageQuota.EXPECTATION, "shop/web", "", "{\"url\":\"tcp://a:1\"}").text();
-    assertThatThrownBy(() -> account.admit(probe, group))
+    assertThatThrownBy(() -> quota.admit(probe, group))
         .isInstanceOf(StorageQuota.FullException.class);
   }
 
   @Test
   void shouldAdmitASmallTenantAfterWhatWasAdmittedHasGrown() {
     fill("shop/a", row(JobStore.JOB, "shop/a", "ALIVE", "{}"));
-    while (account.shareUsed() < 1.1) {
-      account.charge(row("alert-told", "chat client:shop/a", "", "{}"), 1);
+    while (quota.shareUsed() < 1.1) {
+      quota.charge(row("alert-told", "chat client:shop/a", "", "{}"), 1);
     }
-    assertThat(account.refusal("bank/a")).isNull();
+    assertThat(quota.refusal("bank/a")).isNull();
 
-    for (int i = 0; account.refusal(i + "/a") == null; i++) {
+    for (int i = 0; quota.refusal(i + "/a") == null; i++) {
       fill(i + "/a", row(JobStore.JOB, i + "/a", "ALIVE", "{}"));
     }
-    assertThat(account.shareUsed()).isBetween(1.4, 1.42);
+    assertThat(quota.shareUsed()).isBetween(1.4, 1.42);
   }
 
   @Test
   void shouldNotLetJobsThatHaveGrownBlockOthersOrAnythingUrgent() {
     Row job = row(JobStore.JOB, "shop/a", "DEAD", "{}");
-    while (account.shareUsed() < 1.7) {
-      account.charge(job, 1);
+    while (quota.shareUsed() < 1.7) {
+      quota.charge(job, 1);
     }
 
-    assertThat(account.refusal("shop/b")).isNotNull();
-    assertThat(account.refusal("bank/a")).isNull();
-    account.admit(row(StorageQuota.REVOCATION, "shop", "", "{}").text(), null);
-    account.admit(row(StorageQuota.MUTE, "shop/", "", "{}").text(), null);
+    assertThat(quota.refusal("shop/b")).isNotNull();
+    assertThat(quota.refusal("bank/a")).isNull();
+    quota.admit(row(StorageQuota.REVOCATION, "shop", "", "{}").text(), null);
+    quota.admit(row(StorageQuota.MUTE, "shop/", "", "{}").text(), null);
   }
 
   @Test
   void shouldChargeAMuteOfATenantToIt() {
     fill("shop/a", row(StorageQuota.MUTE, "shop\n17", "", "{}"));
 
-    assertThat(account.refusal("nightly")).isNull();
+    assertThat(quota.refusal("nightly")).isNull();
   }
 }

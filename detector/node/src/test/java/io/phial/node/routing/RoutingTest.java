@@ -54,10 +54,10 @@ class RoutingTest {
   private final List<Reply.Refused> refusals = new CopyOnWriteArrayList<>();
   private Routing routing;
   private Shards shards;
-  private final MemoriesFixture memories = new MemoriesFixture();
+  private final MemoriesFixture stores = new MemoriesFixture();
   private final ClientStore clients =
       new ClientStore(
-          memories.node("n1").start().replicatedStore,
+          stores.node("n1").start().replicatedStore,
           SECOND,
           new RecordingStore(),
           new RecordingStore(),
@@ -82,7 +82,7 @@ class RoutingTest {
     shards.start();
     routing.start();
     routing.onView(ShardsFixture.view("n1"));
-    memories.pass(10);
+    stores.pass(10);
     until(
         "a beat counts",
         () ->

@@ -49,7 +49,7 @@ class ViewCoordinatorTest {
     return new GossipLoop.Snapshot(List.of(members), false, true, 1);
   }
 
-  /** Runs the step that reads the store, then the next step. */
+  /** Runs the step that reads the view store, then the next step. */
   private void pass(ViewCoordinator viewCoordinator) {
     nowNanos += SECOND;
     viewCoordinator.step();
@@ -105,7 +105,7 @@ class ViewCoordinatorTest {
   }
 
   @Test
-  void shouldGiveANodeThatWasDeadNoSlotsUntilItIsBackInTheStore() {
+  void shouldGiveANodeThatWasDeadNoSlotsUntilItIsBackInTheViewStore() {
     ViewCoordinator viewCoordinator = viewCoordinator("n1");
     store.memberIds = Set.of("n1");
     gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.DEAD));
@@ -119,7 +119,7 @@ class ViewCoordinatorTest {
   }
 
   @Test
-  void shouldMoveTheSlotsOfANodeThatIsBackBeforeTheStoreAnswers() {
+  void shouldMoveTheSlotsOfANodeThatIsBackBeforeTheViewStoreAnswers() {
     store.view = ShardsFixture.view("n1", "n2");
     ViewCoordinator viewCoordinator = viewCoordinator("n2");
     GossipLoop.Snapshot both = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
@@ -136,7 +136,7 @@ class ViewCoordinatorTest {
   }
 
   @Test
-  void shouldReuseTheViewAfterItsDeathWhenAllNodesShareTheStore() {
+  void shouldReuseTheViewAfterItsDeathWhenAllNodesShareTheViewStore() {
     SlotOwners slots = new SlotOwners("n2");
     ViewCoordinator viewCoordinator =
         new ViewCoordinator(slots, store, () -> gossip, (previous, next) -> {}, () -> nowNanos);
@@ -251,7 +251,7 @@ class ViewCoordinatorTest {
   }
 
   @Test
-  void shouldEndItsDrainWhenTheStoreHangs() {
+  void shouldEndItsDrainWhenTheViewStoreHangs() {
     store.view = ShardsFixture.view("n1", "n2");
     gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
     ViewCoordinator leaving = viewCoordinator("n2");
@@ -318,7 +318,7 @@ class ViewCoordinatorTest {
       pass(viewCoordinator);
     }
     assertThat(store.view).isSameAs(shared);
-    // The last survivor may proceed, because no other member is left in the store.
+    // The last survivor may proceed, because no other member is left in the view store.
     store.memberIds = Set.of("n1");
     for (int i = 0; i < 15; i++) {
       pass(viewCoordinator);
@@ -327,7 +327,7 @@ class ViewCoordinatorTest {
   }
 
   @Test
-  void shouldWriteNothingWhileImpairedOrInAMinorityOrTheStoreIsAway() {
+  void shouldWriteNothingWhileImpairedOrInAMinorityOrTheViewStoreIsAway() {
     List<PeerStatus> members = List.of(member("n1", PeerState.ALIVE));
     ViewCoordinator viewCoordinator = viewCoordinator("n1");
     gossip = new GossipLoop.Snapshot(members, true, true, 1);
@@ -431,7 +431,7 @@ class ViewCoordinatorTest {
   }
 
   @Test
-  void shouldWriteTheViewAgainThatTheStoreLost() {
+  void shouldWriteTheViewAgainThatTheViewStoreLost() {
     gossip = sees(member("n1", PeerState.ALIVE));
     ViewCoordinator viewCoordinator = viewCoordinator("n1");
     pass(viewCoordinator);
@@ -504,7 +504,7 @@ class ViewCoordinatorTest {
   }
 
   @Test
-  void shouldContinueWithALocalViewWhileTheStoreIsAway() {
+  void shouldContinueWithALocalViewWhileTheViewStoreIsAway() {
     store.view = ShardsFixture.view("n1", "n2", "n3");
     gossip =
         sees(
@@ -539,7 +539,7 @@ class ViewCoordinatorTest {
   }
 
   @Test
-  void shouldLeaveASilentNodeItsSlotsWhileTheStoreIsAway() {
+  void shouldLeaveASilentNodeItsSlotsWhileTheViewStoreIsAway() {
     store.view = ShardsFixture.view("n1", "n2", "n3");
     gossip =
         sees(

@@ -51,7 +51,7 @@ import java.util.function.Consumer;
 public final class HttpIngress {
   private static final int RETRY_MILLIS = 1000;
 
-  /** The pause before an outdated statement is sent to its owner again. */
+  /** The pause before an outdated durable report is sent to its owner again. */
   public static final int REPEAT_MILLIS = 250;
 
   private static final int REPEATS_MAX = 32;
@@ -302,10 +302,10 @@ public final class HttpIngress {
   }
 
   /**
-   * Repeats a statement that may have waited in a stall. If its connection is still open after the
-   * loop has caught up, the client is still waiting, so the statement is as good as new. A plain
-   * beat is not worth the risk that a proxy has kept the connection open for a client that has
-   * left.
+   * Repeats a durable report that may have waited in a stall. If its connection is still open after
+   * the loop has caught up, the client is still waiting, so the durable report is as good as new. A
+   * plain beat is not worth the risk that a proxy has kept the connection open for a client that
+   * has left.
    */
   private void repeat(
       HttpServerRequest request, Report report, int repeatsLeft, Consumer<Reply> then) {

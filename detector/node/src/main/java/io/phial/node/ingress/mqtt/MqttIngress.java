@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * disconnect reasons.
  */
 public final class MqttIngress extends ConnectionIngress<MqttIngressOptions, MqttConnection> {
-  /** A stranger may not occupy as much memory as a client. */
+  /** An unauthenticated caller may not occupy as much memory as a client. */
   private static final int CONNECT_BYTES_MAX = Authenticator.HEADER_BYTES_MAX;
 
   private static final long STOP_MILLIS = 500;

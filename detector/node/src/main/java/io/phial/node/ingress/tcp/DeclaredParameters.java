@@ -26,7 +26,7 @@ final class DeclaredParameters {
 
   /**
    * Returns true if the line changes a declared value. Many programs repeat their values on every
-   * beat, and each registration puts load on the store.
+   * beat, and each registration puts load on the replicated store.
    */
   static boolean differs(BeatLine line, ClientSpec current, ClientTraits known) {
     return (!line.id().isEmpty() && !line.id().equals(current.id()))

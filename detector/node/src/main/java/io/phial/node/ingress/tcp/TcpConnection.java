@@ -145,7 +145,7 @@ final class TcpConnection extends ClientConnection
     answer.append(text);
   }
 
-  /** Writes the replies so far. Call it before a statement, which holds back later output. */
+  /** Writes the replies so far. Call it before a durable report, which holds back later output. */
   private void writeAnswer() {
     StringBuilder text = answer;
     answer = null;

@@ -40,7 +40,7 @@ public final class DatagramHandler implements DatagramPort.Receiver {
   private static final int RENEW_MASK = 15;
   private static final byte[] NO_PAYLOAD = {};
 
-  /** The acknowledgement of a statement, which waits for the owner's reply. */
+  /** The acknowledgement of a durable report, which waits for the owner's reply. */
   private record Ack(
       SessionKey key,
       int session,
@@ -302,7 +302,7 @@ public final class DatagramHandler implements DatagramPort.Receiver {
     reply.onComplete(done -> loop.later(0, () -> onReply(ack, done.result())));
   }
 
-  /** Without an acknowledgement, the client repeats its statement. */
+  /** Without an acknowledgement, the client repeats its durable report. */
   private void onReply(Ack ack, Reply reply) {
     durableReports--;
     int flags = ack.flags();

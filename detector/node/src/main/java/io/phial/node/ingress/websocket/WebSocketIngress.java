@@ -121,7 +121,7 @@ public final class WebSocketIngress
 
   @Override
   protected void onConnection(Channel channel) {
-    if (strangers() >= options().connectionsMax() + STRANGERS_SPARE) {
+    if (unnamedConnections() >= options().connectionsMax() + STRANGERS_SPARE) {
       counters().connectionsRefused.increment();
       var unused = channel.close();
       return;
