@@ -228,7 +228,10 @@ public final class DemoCluster implements AutoCloseable {
     return health;
   }
 
-  /** Returns the faults and verdicts so far, except first sightings. Works after closing. */
+  /**
+   * Returns the faults and verdicts so far, except each subject's first verdict. Works after
+   * closing.
+   */
   public List<Event> events() {
     List<ObservedVerdict> changes = verdicts.find(seen -> !seen.event().from().equals("UNKNOWN"));
     return Stream.concat(health.events(), changes.stream().map(ObservedVerdict::toEvent)).toList();

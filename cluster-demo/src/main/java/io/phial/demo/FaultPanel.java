@@ -16,8 +16,8 @@ import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
 /**
- * What is behind the page's panel: applies its faults to nodes and clients, ends them, and keeps
- * the score. Confined to the network's thread.
+ * The backend of the page's fault panel. It applies its faults to nodes and clients, ends them, and
+ * keeps the score. Confined to the network's thread.
  */
 final class FaultPanel {
   private static final long TICK_MILLIS = 200;

@@ -26,7 +26,7 @@ final class Faults {
     CUT,
     /** Datagrams are lost and delayed in both directions. */
     LOSS,
-    /** A crowd of new clients hits a node, or clients restart together again and again. */
+    /** A burst of new clients hits a node, or clients restart together again and again. */
     STORM,
     /** The job's runs end with an error. */
     FAIL;

@@ -130,7 +130,7 @@ final class InteractiveDemo {
     cluster.awaitReady(nodes);
     int min = ShopClients.PROCESSES.size();
     NodeApi api = first.get(0).api();
-    // A client that is killed before its first beat would never be listed.
+    // A client that is killed before its first beat would never be registered.
     Poll.Question expect =
         () -> api.client(ShopClients.VICTIM).isPresent() && api.expect("shop/web", min);
     if (clients >= min && !Poll.until(PACE, expect)) {

@@ -14,7 +14,7 @@ public record LinkConditions(double loss, Duration jitter) {
   /** The maximum delay, as a multiple of the mean. */
   static final int CUT = 10;
 
-  /** Returned by {@link #fateNanos} for a dropped datagram. */
+  /** Returned by {@link #drawDelayNanos} for a dropped datagram. */
   static final long LOST = -1;
 
   /** Nothing is lost or late. */
@@ -35,7 +35,7 @@ public record LinkConditions(double loss, Duration jitter) {
   }
 
   /** Returns a datagram's delay, or {@link #LOST}. Always draws two random numbers. */
-  long fateNanos(RandomGenerator random) {
+  long drawDelayNanos(RandomGenerator random) {
     boolean lost = random.nextDouble() < loss;
     double means = Math.min(CUT, -Math.log1p(-random.nextDouble()));
     return lost ? LOST : (long) (means * jitter.toNanos());

@@ -6,7 +6,7 @@ import java.util.Optional;
 /**
  * The answer of {@code GET /v1/nodes}.
  *
- * @param usable whether its store works
+ * @param usable whether its view store works
  * @param nodes every node that it knows
  */
 public record NodesView(boolean usable, List<Row> nodes) {
@@ -19,7 +19,7 @@ public record NodesView(boolean usable, List<Row> nodes) {
    */
   public record Row(String id, String state, long incarnation) {}
 
-  /** The row of a node. */
+  /** Returns the entry of a node. */
   public Optional<Row> row(String id) {
     return nodes.stream().filter(r -> r.id().equals(id)).findFirst();
   }

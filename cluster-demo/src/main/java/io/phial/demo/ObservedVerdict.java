@@ -10,12 +10,12 @@ import io.phial.harness.Event;
  * @param readMillis when that was read, in milliseconds of the host's clock
  */
 public record ObservedVerdict(String observer, VerdictEvent event, long readMillis) {
-  /** Creates a sighting with the current time. */
+  /** Creates an observed verdict with the current time. */
   public static ObservedVerdict now(String observer, VerdictEvent event) {
     return new ObservedVerdict(observer, event, System.currentTimeMillis());
   }
 
-  /** Returns the sighting as an entry of a report's timeline. */
+  /** Returns the verdict as an entry of a report's timeline. */
   Event toEvent() {
     Event.Kind kind =
         switch (event.to()) {
@@ -27,7 +27,7 @@ public record ObservedVerdict(String observer, VerdictEvent event, long readMill
     return new Event(event.atMillis(), kind, event.id(), text);
   }
 
-  /** Formats the sighting for messages. */
+  /** Formats the verdict for messages. */
   @Override
   public String toString() {
     String change = String.join(" ", event.kind(), event.id(), event.from(), "->", event.to());

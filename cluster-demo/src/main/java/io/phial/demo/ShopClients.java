@@ -83,7 +83,7 @@ final class ShopClients {
     return all.keySet().stream().anyMatch(id -> Faults.covers(target, id));
   }
 
-  /** Lets a crowd register at a node during its storm, and leave afterwards. */
+  /** Lets a burst of clients register at a node during its storm, and leave afterwards. */
   void updateVisitors(DemoNode node) {
     boolean storm = panel.faults.has(Kind.STORM, node.id());
     for (int i = 1; i <= VISITORS; i++) {

@@ -39,7 +39,7 @@ final class TcpRelay {
     this.node = new InetSocketAddress(InetAddress.getLoopbackAddress(), nodePort);
   }
 
-  /** The node showed a sign of life, so the port should be open. Never blocks. */
+  /** The node was heard from, so the port should be open. Never blocks. */
   void onNodeHeard() {
     if (listener == null && opening.compareAndSet(false, true)) {
       inThread(

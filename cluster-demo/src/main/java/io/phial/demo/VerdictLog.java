@@ -14,32 +14,32 @@ import java.util.function.Predicate;
 /**
  * The verdicts from all nodes, in the order they were read. Thread-safe.
  *
- * <p>At {@value #SIGHTINGS_MAX} sightings the log discards the older half, so a demo can run for
+ * <p>At {@value #VERDICTS_MAX} verdicts the log discards the older half, so a demo can run for
  * weeks.
  */
 public final class VerdictLog {
-  /** How many sightings are kept at most. */
-  public static final int SIGHTINGS_MAX = 100_000;
+  /** How many verdicts are kept at most. */
+  public static final int VERDICTS_MAX = 100_000;
 
   private final List<ObservedVerdict> kept = new ArrayList<>();
-  private Predicate<ObservedVerdict> filter = sighting -> true;
+  private Predicate<ObservedVerdict> filter = observed -> true;
   private long forgotten;
 
-  /** Filters future sightings, so a large fleet cannot evict the relevant ones. */
+  /** Filters future verdicts, so a large fleet cannot evict the relevant ones. */
   public synchronized void keepOnly(Predicate<ObservedVerdict> wanted) {
     filter = wanted;
   }
 
-  /** Adds a sighting and wakes waiting threads. */
-  public synchronized void add(ObservedVerdict sighting) {
-    if (!filter.test(sighting)) {
+  /** Adds a verdict and wakes waiting threads. */
+  public synchronized void add(ObservedVerdict observed) {
+    if (!filter.test(observed)) {
       return;
     }
-    if (kept.size() == SIGHTINGS_MAX) {
-      kept.subList(0, SIGHTINGS_MAX / 2).clear();
-      forgotten += SIGHTINGS_MAX / 2;
+    if (kept.size() == VERDICTS_MAX) {
+      kept.subList(0, VERDICTS_MAX / 2).clear();
+      forgotten += VERDICTS_MAX / 2;
     }
-    kept.add(sighting);
+    kept.add(observed);
     notifyAll();
   }
 
@@ -48,18 +48,18 @@ public final class VerdictLog {
     return forgotten + kept.size();
   }
 
-  /** Returns a copy of the retained sightings from this position on. */
+  /** Returns a copy of the retained verdicts from this position on. */
   public synchronized List<ObservedVerdict> since(long position) {
     int from = (int) Math.min(kept.size(), Math.max(0, position - forgotten));
     return List.copyOf(kept.subList(from, kept.size()));
   }
 
-  /** Returns the retained sightings that match. */
+  /** Returns the retained verdicts that match. */
   public List<ObservedVerdict> find(Predicate<ObservedVerdict> wanted) {
     return since(0).stream().filter(wanted).toList();
   }
 
-  /** Waits for a matching sighting, past or future. Returns empty on timeout. */
+  /** Waits for a matching verdict, past or future. Returns empty on timeout. */
   public synchronized Optional<ObservedVerdict> await(
       Predicate<ObservedVerdict> wanted, Duration limit) throws InterruptedException {
     long startNanos = System.nanoTime();
@@ -72,9 +72,9 @@ public final class VerdictLog {
         TimeUnit.NANOSECONDS.timedWait(this, leftNanos);
       }
       next = Math.max(next, forgotten);
-      ObservedVerdict sighting = kept.get((int) (next - forgotten));
-      if (wanted.test(sighting)) {
-        return Optional.of(sighting);
+      ObservedVerdict observed = kept.get((int) (next - forgotten));
+      if (wanted.test(observed)) {
+        return Optional.of(observed);
       }
     }
   }
@@ -90,9 +90,9 @@ public final class VerdictLog {
     Map<String, VerdictEvent> found = new LinkedHashMap<>();
     Set<String> all = Set.copyOf(observers);
     Predicate<ObservedVerdict> completes =
-        sighting -> {
-          if (all.contains(sighting.observer()) && wanted.test(sighting.event())) {
-            found.putIfAbsent(sighting.observer(), sighting.event());
+        observed -> {
+          if (all.contains(observed.observer()) && wanted.test(observed.event())) {
+            found.putIfAbsent(observed.observer(), observed.event());
           }
           return found.size() == all.size();
         };

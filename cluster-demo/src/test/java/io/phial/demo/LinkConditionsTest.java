@@ -13,9 +13,9 @@ import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
 class LinkConditionsTest {
-  private static LongStream fates(LinkConditions link, long seed, int count) {
+  private static LongStream delays(LinkConditions link, long seed, int count) {
     SplittableRandom random = new SplittableRandom(seed);
-    return LongStream.generate(() -> link.fateNanos(random)).limit(count);
+    return LongStream.generate(() -> link.drawDelayNanos(random)).limit(count);
   }
 
   @Property(tries = 200)
@@ -24,12 +24,12 @@ class LinkConditionsTest {
       @ForAll @DoubleRange(min = 0, max = 1) double loss,
       @ForAll @IntRange(min = 0, max = 1_000) int jitterMillis) {
     LinkConditions link = new LinkConditions(loss, Duration.ofMillis(jitterMillis));
-    long[] fates = fates(link, seed, 2_000).toArray();
+    long[] delays = delays(link, seed, 2_000).toArray();
 
-    double lost = LongStream.of(fates).filter(f -> f == LinkConditions.LOST).count() / 2_000.0;
+    double lost = LongStream.of(delays).filter(f -> f == LinkConditions.LOST).count() / 2_000.0;
     // Six standard deviations of 2000 draws: one false alarm in 10^9.
     assertThat(lost).isBetween(loss - 0.07, loss + 0.07);
-    assertThat(LongStream.of(fates).filter(f -> f != LinkConditions.LOST))
+    assertThat(LongStream.of(delays).filter(f -> f != LinkConditions.LOST))
         .allMatch(f -> f >= 0 && f <= LinkConditions.CUT * 1_000_000L * jitterMillis);
   }
 
@@ -38,15 +38,15 @@ class LinkConditionsTest {
     LinkConditions calm = new LinkConditions(0.3, Duration.ZERO);
     LinkConditions late = new LinkConditions(0.3, Duration.ofMillis(50));
 
-    assertThat(fates(late, seed, 100).map(f -> f == LinkConditions.LOST ? 1 : 0).toArray())
-        .isEqualTo(fates(calm, seed, 100).map(f -> f == LinkConditions.LOST ? 1 : 0).toArray());
+    assertThat(delays(late, seed, 100).map(f -> f == LinkConditions.LOST ? 1 : 0).toArray())
+        .isEqualTo(delays(calm, seed, 100).map(f -> f == LinkConditions.LOST ? 1 : 0).toArray());
   }
 
   @Test
   void shouldHaveTheMeanThatItSays() {
     LinkConditions link = new LinkConditions(0, Duration.ofMillis(10));
 
-    assertThat(fates(link, 7, 20_000).average().orElseThrow()).isBetween(9.5e6, 10.5e6);
+    assertThat(delays(link, 7, 20_000).average().orElseThrow()).isBetween(9.5e6, 10.5e6);
   }
 
   @Test

@@ -21,9 +21,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Compares what one reader was told with the truth. {@link Checker} makes sure that deaths become
- * verdicts. These rules follow them from there to the person, and follow each alert back to a
- * cause.
+ * Compares the notifications of one reader with the ground truth. {@link Checker} makes sure that
+ * deaths become verdicts. These rules follow them from there to the person, and follow each alert
+ * back to a cause.
  */
 final class AlertRules {
   /** This long after a client's deadline, there is the DEAD or an alert that says why not. */
@@ -41,7 +41,7 @@ final class AlertRules {
   /** A group whose count is partial, as under packet loss, gets this much longer. */
   private static final long UNCERTAIN_MILLIS = 60_000;
 
-  private static final int CROWD_MIN = 20;
+  private static final int MASS_FAILURE_MIN = 20;
 
   /** A first alert closes after this much health, unless the settings say less. */
   static final long FIRST_CLOSE_MILLIS = 30_000;
@@ -52,7 +52,7 @@ final class AlertRules {
   private final History history;
   private final Reader reader;
   private final List<Notification> notices;
-  private final Map<String, ExpectedAlerts> fates;
+  private final Map<String, ExpectedAlerts> expectedAlerts;
   private final long endMillis;
 
   /** The first finding of each rule about each subject. */
@@ -62,29 +62,31 @@ final class AlertRules {
       History history,
       Reader reader,
       List<Notification> notices,
-      Map<String, ExpectedAlerts> fates,
+      Map<String, ExpectedAlerts> expectedAlerts,
       long end) {
     this.history = history;
     this.reader = reader;
     this.notices = notices.stream().filter(notice -> notice.atMillis() <= end).toList();
-    this.fates = fates;
+    this.expectedAlerts = expectedAlerts;
     this.endMillis = end;
   }
 
   /** Checks the messages up to the end of a run, and each node's list of alerts then. */
-  static List<Finding> check(History history, Map<String, ExpectedAlerts> fates, long endMillis) {
+  static List<Finding> check(
+      History history, Map<String, ExpectedAlerts> expectedAlerts, long endMillis) {
     Map<List<Object>, Finding> findings = new LinkedHashMap<>();
 
     List<AlertRules> all = new ArrayList<>();
     for (Reader reader : history.readers()) {
       long untilMillis = Math.min(endMillis, history.completeUntilMillis(reader));
-      all.add(new AlertRules(history, reader, history.notices(reader), fates, untilMillis));
+      all.add(
+          new AlertRules(history, reader, history.notices(reader), expectedAlerts, untilMillis));
     }
-    // A run without receivers does not shorten the life of an alert either.
+    // A run without receivers does not shorten the time for which an alert is valid either.
     for (List<Notification> list :
         all.isEmpty() ? List.<List<Notification>>of() : history.alertLists()) {
       List<Notification> atEnd = list.stream().map(notice -> notice.at(endMillis)).toList();
-      all.add(new AlertRules(history, Reader.LIST, atEnd, fates, endMillis));
+      all.add(new AlertRules(history, Reader.LIST, atEnd, expectedAlerts, endMillis));
     }
     for (AlertRules rules : all) {
       rules.checkDeaths();
@@ -100,36 +102,37 @@ final class AlertRules {
 
   /** Each lasting death and failed run is told, and stays told. */
   private void checkDeaths() {
-    Map<String, Integer> folded = new HashMap<>();
-    for (ExpectedAlerts fate : fates.values()) {
-      Predicate<Notification> covers = notice -> covers(notice, fate.id());
+    Map<String, Integer> groupedCounts = new HashMap<>();
+    for (ExpectedAlerts expected : expectedAlerts.values()) {
+      Predicate<Notification> covers = notice -> covers(notice, expected.id());
       for (ExpectedAlerts.Period death :
-          fate.isLeftToItsGroup() ? List.<ExpectedAlerts.Period>of() : fate.deaths()) {
-        mustKnow(fate.id(), "DEAD since " + seconds(death.fromMillis()), death, covers);
+          expected.isLeftToItsGroup() ? List.<ExpectedAlerts.Period>of() : expected.deaths()) {
+        mustKnow(expected.id(), "DEAD since " + seconds(death.fromMillis()), death, covers);
         if (death.untilMillis() == endMillis && limitMillis(death.fromMillis()) < endMillis) {
           List<Notification> open = openAt(endMillis, covers);
           if (open.size() == 1 && open.get(0).kind() == Kind.MANY) {
-            folded.merge(open.get(0).key(), 1, Integer::sum);
+            groupedCounts.merge(open.get(0).key(), 1, Integer::sum);
           }
         }
       }
-      for (History.Event failure : fate.failedRuns()) {
+      for (History.Event failure : expected.failedRuns()) {
         long failedMillis = failure.atMillis();
-        long limitMillis = limitMillis(fate.knownMillis(failure));
+        long limitMillis = limitMillis(expected.knownMillis(failure));
         if (reader != Reader.LIST
             && limitMillis < endMillis
             && openAt(failedMillis, covers).isEmpty()
             && between(failedMillis, limitMillis, covers).isEmpty()) {
           String text = "the run that failed at " + seconds(failedMillis);
           text = "not told of " + text + " by " + seconds(limitMillis);
-          find(Rule.DELIVERY, fate.id(), text);
+          find(Rule.DELIVERY, expected.id(), text);
         }
       }
     }
-    // A fold could otherwise hide any number of deaths. Only the list has its present count.
-    for (Notification fold : reader == Reader.LIST ? notices : List.<Notification>of()) {
-      if (fold.count() < folded.getOrDefault(fold.key(), 0)) {
-        find(Rule.DELIVERY, "", folded.get(fold.key()) + " are DEAD in " + fold);
+    // A grouped alert could otherwise hide any number of deaths. Only the list has its present
+    // count.
+    for (Notification grouped : reader == Reader.LIST ? notices : List.<Notification>of()) {
+      if (grouped.count() < groupedCounts.getOrDefault(grouped.key(), 0)) {
+        find(Rule.DELIVERY, "", groupedCounts.get(grouped.key()) + " are DEAD in " + grouped);
       }
     }
   }
@@ -141,7 +144,7 @@ final class AlertRules {
       if (!declared.isAcknowledged()) {
         continue;
       }
-      // A node that has missed the news of the group reads it from the store.
+      // A node that has missed the announcement of the group reads it from the view store.
       long knownMillis = declared.endMillis() + GroupRules.SPREAD_MILLIS;
       for (ExpectedAlerts.Period lack :
           ExpectedAlerts.shortages(members(group), knownMillis, endMillis)) {
@@ -243,16 +246,18 @@ final class AlertRules {
     if (reader == Reader.LIST) {
       return;
     }
-    for (ExpectedAlerts fate : fates.values()) {
-      for (ExpectedAlerts.Period wait : fate.waitsForDead()) {
+    for (ExpectedAlerts expected : expectedAlerts.values()) {
+      for (ExpectedAlerts.Period wait : expected.waitsForDead()) {
         // The broker explains nothing about a client that does not use it.
         Predicate<Notification> fits =
-            notice -> notice.kind() == Kind.BLIND && (fate.mayBeDevice() || !isAboutBroker(notice));
+            notice ->
+                notice.kind() == Kind.BLIND && (expected.mayBeDevice() || !isAboutBroker(notice));
         // The node that hears a client in a minority reaches no receiver. The others miss the node.
         boolean isCutOff =
-            fate.isCutOff(wait.fromMillis(), wait.fromMillis() + PROMISE_MILLIS)
-                || fate.isKnownOnlyBehindPartition(wait.fromMillis());
-        mustExplain(fate.id(), "not DEAD", wait, isCutOff ? n -> n.kind().isAboutPhial() : fits);
+            expected.isCutOff(wait.fromMillis(), wait.fromMillis() + PROMISE_MILLIS)
+                || expected.isKnownOnlyBehindPartition(wait.fromMillis());
+        mustExplain(
+            expected.id(), "not DEAD", wait, isCutOff ? n -> n.kind().isAboutPhial() : fits);
       }
     }
     for (Absence absence : history.absences()) {
@@ -311,7 +316,8 @@ final class AlertRules {
 
   /** Says why nothing in a period can have caused an alert. */
   private Optional<String> lackOfCause(Notification notice, long fromMillis, long untilMillis) {
-    Predicate<ExpectedAlerts> mayHaveFailed = fate -> fate.mayHaveFailed(fromMillis, untilMillis);
+    Predicate<ExpectedAlerts> mayHaveFailed =
+        expected -> expected.mayHaveFailed(fromMillis, untilMillis);
     String subject = notice.subject();
     String lack =
         switch (notice.kind()) {
@@ -323,8 +329,8 @@ final class AlertRules {
           }
           case MANY -> {
             long failed =
-                fates.values().stream()
-                    .filter(fate -> fate.id().startsWith(subject))
+                expectedAlerts.values().stream()
+                    .filter(expected -> expected.id().startsWith(subject))
                     .filter(mayHaveFailed)
                     .count();
             yield failed < Math.max(1, notice.count())
@@ -338,7 +344,7 @@ final class AlertRules {
           case GROUP -> {
             long live =
                 members(idOf(notice)).stream()
-                    .filter(fate -> fate.isSurelyLive(fromMillis, untilMillis))
+                    .filter(expected -> expected.isSurelyLive(fromMillis, untilMillis))
                     .count();
             yield live < Story.GROUP_MIN ? "" : live + " members were live";
           }
@@ -383,8 +389,10 @@ final class AlertRules {
       case "broker-away" ->
           hasNodeFailed || history.absences().stream().anyMatch(it -> it.overlaps(0, untilMillis));
       case "crowd" ->
-          fates.values().stream().filter(fate -> fate.mayHaveFailed(0, untilMillis)).count()
-              >= CROWD_MIN;
+          expectedAlerts.values().stream()
+                  .filter(expected -> expected.mayHaveFailed(0, untilMillis))
+                  .count()
+              >= MASS_FAILURE_MIN;
       default -> hasNodeFailed;
     };
   }
@@ -466,17 +474,21 @@ final class AlertRules {
   }
 
   private List<ExpectedAlerts> members(String group) {
-    return fates.values().stream().filter(fate -> Story.groupOf(fate.id()).equals(group)).toList();
+    return expectedAlerts.values().stream()
+        .filter(expected -> Story.groupOf(expected.id()).equals(group))
+        .toList();
   }
 
   private boolean isAny(String id, Predicate<ExpectedAlerts> holds) {
-    return fates.containsKey(id) && holds.test(fates.get(id));
+    return expectedAlerts.containsKey(id) && holds.test(expectedAlerts.get(id));
   }
 
   /** Returns the client or group whose trace explains a notice, or an empty text. */
   private String idOf(Notification notice) {
     String id = notice.kind() == Kind.GROUP ? Story.groupOf(notice.subject()) : notice.subject();
-    return fates.containsKey(id) || history.groups().contains(id) || history.site(id) != null
+    return expectedAlerts.containsKey(id)
+            || history.groups().contains(id)
+            || history.site(id) != null
         ? id
         : "";
   }

@@ -33,17 +33,17 @@ final class AllowedDelays {
   /** What a steady loss of packets between the nodes explains. */
   static final long LOSS_MILLIS = 15_000;
 
-  private static final long CROWD_MILLIS = 15_000;
-  private static final int CROWD_MIN = 20;
+  private static final long MASS_FAILURE_MILLIS = 15_000;
+  private static final int MASS_FAILURE_MIN = 20;
 
   /** Up to a third of all services are not half of any node's services. */
-  private static final int CROWD_DIVISOR = 3;
+  private static final int MASS_FAILURE_DIVISOR = 3;
 
   /** Deaths within this time are together. */
   private static final long TOGETHER_MILLIS = 2_000;
 
-  /** The deadline of the members of a crowd. */
-  private static final long CROWD_DEADLINE_MILLIS = 9_000;
+  /** The deadline of the clients in a mass failure. */
+  private static final long MASS_FAILURE_DEADLINE_MILLIS = 9_000;
 
   /**
    * A period that may postpone verdicts.
@@ -62,7 +62,7 @@ final class AllowedDelays {
   private final History history;
   private final boolean isLossy;
   private final List<Period> periods = new ArrayList<>();
-  private final List<Period> crowds = new ArrayList<>();
+  private final List<Period> massFailures = new ArrayList<>();
 
   AllowedDelays(History history) {
     this.history = history;
@@ -72,19 +72,22 @@ final class AllowedDelays {
         .filter(outage -> outage.fault().kind() != NodeFault.Kind.FULL_DISK)
         .forEach(outage -> periods.add(periodOf(outage)));
     periods.sort(Comparator.comparingLong(Period::beginMillis));
-    addCrowds(history);
+    addMassFailures(history);
     for (Outage outage : history.outages(0, Long.MAX_VALUE)) {
-      if (outage.disruptsNodes() && isCrowdUnheard(outage.healedMillis())) {
-        crowds.add(
+      if (outage.disruptsNodes() && areMostUnheard(outage.healedMillis())) {
+        massFailures.add(
             new Period(
-                outage.healedMillis(), outage.endMillis() + CROWD_MILLIS, CROWD_MILLIS, false));
+                outage.healedMillis(),
+                outage.endMillis() + MASS_FAILURE_MILLIS,
+                MASS_FAILURE_MILLIS,
+                false));
       }
     }
   }
 
   /** Returns the periods in which so many services are silent that the nodes may doubt it. */
-  List<ExpectedAlerts.Period> crowds() {
-    return crowds.stream()
+  List<ExpectedAlerts.Period> massFailures() {
+    return massFailures.stream()
         .map(it -> new ExpectedAlerts.Period(it.beginMillis, it.endMillis))
         .toList();
   }
@@ -107,7 +110,7 @@ final class AllowedDelays {
     };
   }
 
-  private void addCrowds(History history) {
+  private void addMassFailures(History history) {
     List<List<Act>> clients = history.ids().stream().map(history::acts).toList();
     long[] deaths =
         clients.stream()
@@ -121,25 +124,28 @@ final class AllowedDelays {
       while (last < deaths.length && deaths[last] - atMillis <= TOGETHER_MILLIS) {
         last++;
       }
-      if (last - first >= CROWD_MIN && last - first > beating(clients, atMillis) / CROWD_DIVISOR) {
-        // A fault can keep the nodes from noticing the crowd until its deadline has passed.
+      if (last - first >= MASS_FAILURE_MIN
+          && last - first > beating(clients, atMillis) / MASS_FAILURE_DIVISOR) {
+        // A fault can keep the nodes from noticing the mass failure until its deadline has passed.
         long noticedMillis =
             afterFaults(
                 atMillis - Story.INTERVAL_MILLIS,
                 Long.MAX_VALUE,
-                atMillis + CROWD_DEADLINE_MILLIS,
+                atMillis + MASS_FAILURE_DEADLINE_MILLIS,
                 Story.INTERVAL_MILLIS);
-        crowds.add(new Period(atMillis, noticedMillis + CROWD_MILLIS, CROWD_MILLIS, false));
+        massFailures.add(
+            new Period(atMillis, noticedMillis + MASS_FAILURE_MILLIS, MASS_FAILURE_MILLIS, false));
         first = last - 1;
       }
     }
   }
 
   /**
-   * Services also form a crowd if a fault has turned them away, or has held back their verdicts.
+   * Services also count as a mass failure if a fault has blocked their beats, or has delayed their
+   * verdicts.
    */
-  private boolean isCrowdUnheard(long atMillis) {
-    List<String> listed =
+  private boolean areMostUnheard(long atMillis) {
+    List<String> registered =
         history.ids().stream()
             .filter(id -> !history.acts(id).get(0).step().timing().isJob())
             .filter(
@@ -151,14 +157,14 @@ final class AllowedDelays {
                         .isPresent())
             .toList();
     long unheard =
-        listed.stream()
+        registered.stream()
             .filter(
                 id ->
                     history.beats(id).stream()
                         .map(it -> atMillis - it.answeredMillis())
                         .noneMatch(age -> age > 0 && age <= TOGETHER_MILLIS))
             .count();
-    return unheard >= CROWD_MIN && 2 * unheard > listed.size();
+    return unheard >= MASS_FAILURE_MIN && 2 * unheard > registered.size();
   }
 
   private static long beating(List<List<Act>> clients, long atMillis) {
@@ -178,11 +184,13 @@ final class AllowedDelays {
    */
   long limitMillis(long fromMillis, long savedMillis, long deadlineMillis, long intervalMillis) {
     long limit = afterFaults(fromMillis, savedMillis, deadlineMillis, intervalMillis);
-    boolean isInCrowd =
-        crowds.stream()
-            .anyMatch(crowd -> crowd.beginMillis <= limit && crowd.endMillis >= fromMillis);
-    return isInCrowd
-        ? afterFaults(fromMillis, savedMillis, deadlineMillis + CROWD_MILLIS, intervalMillis)
+    boolean isInMassFailure =
+        massFailures.stream()
+            .anyMatch(
+                massFailure ->
+                    massFailure.beginMillis <= limit && massFailure.endMillis >= fromMillis);
+    return isInMassFailure
+        ? afterFaults(fromMillis, savedMillis, deadlineMillis + MASS_FAILURE_MILLIS, intervalMillis)
         : limit;
   }
 

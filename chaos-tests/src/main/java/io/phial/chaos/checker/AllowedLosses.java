@@ -118,7 +118,7 @@ final class AllowedLosses {
     return periods;
   }
 
-  /** True if the owner may have been away at a start, and the node that kept it went down too. */
+  /** True if the owner may have been away at a start, and the node that saved it went down too. */
   private static boolean wasLostOnItsWay(History history, Act start) {
     return history.outages(start.beginMillis(), start.endMillis()).stream()
         .filter(away -> away.fault().kind().disruptsNodes() && !away.fault().hits(start.node()))
@@ -180,7 +180,7 @@ final class AllowedLosses {
 
   /**
    * Returns the fault that has taken a node away while only that node may have had something. While
-   * the store is away, one disk confirms. The others cannot know what is on it until it is back.
+   * Hazelcast is away, one disk confirms. The others cannot know what is on it until it is back.
    */
   static Optional<History.Outage> hidesOnlyCopy(
       History history, long writtenMillis, long neededMillis) {

@@ -47,17 +47,17 @@ final class AvailabilityRules {
 
   private final History history;
   private final AllowedDelays delays;
-  private final ReportedAvailability numbers;
+  private final ReportedAvailability reported;
   private final long endMillis;
   private final List<Integer> nodes;
   private final Map<List<Object>, Finding> findings = new LinkedHashMap<>();
   private int questions;
 
   AvailabilityRules(
-      History history, AllowedDelays delays, ReportedAvailability numbers, long endMillis) {
+      History history, AllowedDelays delays, ReportedAvailability reported, long endMillis) {
     this.history = history;
     this.delays = delays;
-    this.numbers = numbers;
+    this.reported = reported;
     this.endMillis = endMillis - FRESH_MILLIS;
     nodes = history.snapshots().stream().map(History.Snapshot::node).toList();
   }
@@ -116,15 +116,15 @@ final class AvailabilityRules {
 
   private Shares ask(String subject, Period period) throws IOException, InterruptedException {
     int node = nodes.get(questions++ % nodes.size());
-    return numbers.measure(node, subject, period.fromMillis(), period.untilMillis());
+    return reported.measure(node, subject, period.fromMillis(), period.untilMillis());
   }
 
   private void check(String subject, GroundTruth truth) throws IOException, InterruptedException {
     if (truth.firstMillis() >= endMillis || !isDatedRight(subject)) {
       return;
     }
-    Period life = new Period(truth.firstMillis(), endMillis);
-    for (Period outage : truth.periods(life, State.DOWN)) {
+    Period lifetime = new Period(truth.firstMillis(), endMillis);
+    for (Period outage : truth.periods(lifetime, State.DOWN)) {
       Shares shown = ask(subject, outage);
       history.countMeasured();
       if (shown.up() + shown.left() > errorMillisMax(truth)) {
@@ -132,8 +132,8 @@ final class AvailabilityRules {
       }
     }
     // Each trouble is measured together with half of the good time on each side.
-    List<Period> troubles = truth.periods(life, State.DOWN, State.OPEN);
-    long fromMillis = life.fromMillis();
+    List<Period> troubles = truth.periods(lifetime, State.DOWN, State.OPEN);
+    long fromMillis = lifetime.fromMillis();
     for (int i = 0; i < Math.max(1, troubles.size()); i++) {
       long untilMillis =
           i + 1 < troubles.size()
@@ -142,9 +142,9 @@ final class AvailabilityRules {
       checkAround(subject, truth, new Period(fromMillis, untilMillis));
       fromMillis = untilMillis;
     }
-    Shares first = numbers.measure(nodes.get(0), subject, life.fromMillis(), endMillis);
+    Shares first = reported.measure(nodes.get(0), subject, lifetime.fromMillis(), endMillis);
     for (int node : nodes.subList(1, nodes.size())) {
-      Shares other = numbers.measure(node, subject, life.fromMillis(), endMillis);
+      Shares other = reported.measure(node, subject, lifetime.fromMillis(), endMillis);
       if (Math.abs(first.down() - other.down()) + Math.abs(first.up() - other.up())
           > NOISE_MILLIS) {
         String both = first + ", but " + Backend.name(node) + " " + other;
@@ -180,7 +180,7 @@ final class AvailabilityRules {
 
   /** Returns the periods in which Phial may not know about a subject. They may overlap. */
   private List<Period> blindPeriods(String subject, long intervalMillis) {
-    List<Period> periods = new ArrayList<>(delays.crowds());
+    List<Period> periods = new ArrayList<>(delays.massFailures());
     for (Outage it : history.outages(0, Long.MAX_VALUE)) {
       long backMillis = it.isRestartOfAll() ? AllowedDelays.RESTART_MILLIS : 0;
       periods.add(
@@ -267,7 +267,7 @@ final class AvailabilityRules {
   }
 
   private void checkIncidents() throws IOException, InterruptedException {
-    List<Incident> closed = numbers.closedAlerts(nodes.get(0));
+    List<Incident> closed = reported.closedAlerts(nodes.get(0));
     long waitMillis = Math.min(AlertRules.FIRST_CLOSE_MILLIS, history.closeAfterMillis());
     for (Incident it :
         Stream.concat(closed.stream(), history.listedIncidents().stream()).toList()) {

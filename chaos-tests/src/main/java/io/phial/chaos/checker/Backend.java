@@ -73,7 +73,7 @@ public interface Backend {
   void count(int node);
 
   /** Returns the means to break the nodes. */
-  FaultInjector machines();
+  FaultInjector injector();
 
   /** Tells a person who watches the run what happens now. */
   void log(Object line);

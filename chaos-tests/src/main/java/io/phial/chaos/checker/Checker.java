@@ -34,7 +34,7 @@ public final class Checker {
   /** A plain beat is acknowledged before its owner has it, so a verdict may still cross it. */
   private static final long CROSSING_MILLIS = 5_000;
 
-  /** A statement this close to a fault may be lost, unless it was acknowledged. */
+  /** A durable report this close to a fault may be lost, unless it was acknowledged. */
   private static final long NEAR_MILLIS = 3_000;
 
   /** How long a client may take to connect again. */
@@ -99,7 +99,7 @@ public final class Checker {
     List<Map<String, Event>> lastEvents = snapshots.stream().map(Checker::lastEvents).toList();
     Map<String, List<Checker>> members = new HashMap<>();
     List<String> groups = new ArrayList<>();
-    Map<String, ExpectedAlerts> fates = new LinkedHashMap<>();
+    Map<String, ExpectedAlerts> expectedAlerts = new LinkedHashMap<>();
     AllowedDelays delays = new AllowedDelays(history);
     for (String id : history.ids()) {
       if (history.acts(id).get(0).action() == Action.GROUP) {
@@ -108,7 +108,7 @@ public final class Checker {
       }
       Checker client = new Checker(history, delays, id, endMillis);
       members.computeIfAbsent(Story.groupOf(id), group -> new ArrayList<>()).add(client);
-      fates.put(id, new ExpectedAlerts(history, id, client, endMillis));
+      expectedAlerts.put(id, new ExpectedAlerts(history, id, client, endMillis));
       client.checkEvents();
       for (int i = 0; i < snapshots.size(); i++) {
         client.checkSnapshot(snapshots.get(i), lastEvents.get(i).get(id));
@@ -121,7 +121,7 @@ public final class Checker {
       GroupRules.check(history, group, members.getOrDefault(group, List.of()))
           .ifPresent(findings::add);
     }
-    findings.addAll(AlertRules.check(history, fates, endMillis));
+    findings.addAll(AlertRules.check(history, expectedAlerts, endMillis));
     findings.addAll(DurabilityRules.check(history));
     findings.addAll(PartialAnswerRules.check(history));
     findings.addAll(SiteRules.check(history, delays, endMillis));
@@ -239,7 +239,7 @@ public final class Checker {
   }
 
   /**
-   * Returns the statement that still holds for the nodes, because they have taken none of the
+   * Returns the durable report that still holds for the nodes, because they have taken none of the
    * client's acts from then up to this one.
    */
   private Optional<Act> lastTaken(Act act) {
@@ -292,7 +292,8 @@ public final class Checker {
   }
 
   /**
-   * A node keeps a report that it could not confirm, and may deliver it until the fault is over.
+   * A node holds on to a report that it could not confirm, and may deliver it until the fault is
+   * over.
    */
   private long underWayMillis(Act act) {
     return history.outages(act.endMillis(), act.endMillis()).stream()
@@ -442,7 +443,7 @@ public final class Checker {
     return act.action().isLeaving() ? act.beginMillis() : NEVER;
   }
 
-  /** True for a statement that was acknowledged, or that was sent with no fault nearby. */
+  /** True for a durable report that was acknowledged, or that was sent with no fault nearby. */
   private boolean mustHold(Act act) {
     return act.action().isDurable()
         && (act.isAcknowledged() || (act.outcome() == Outcome.SENT && !isNearFault(act)));
@@ -529,7 +530,10 @@ public final class Checker {
                     .filter(it -> event.is(DEAD) && event.isPartial() && mustHold(act)));
   }
 
-  /** True if the fine print allows a DEAD of the live client to stand at some time in a period. */
+  /**
+   * True if {@link AllowedLosses} allows a DEAD of the live client to stand at some time in a
+   * period.
+   */
   boolean wasHidden(long fromMillis, long untilMillis) {
     return between(Long.MIN_VALUE, untilMillis, e -> true).stream()
         .flatMap(e -> faultThatHid(e).stream())
@@ -602,7 +606,7 @@ public final class Checker {
   private void checkFalseVerdict(Event event) {
     long atMillis = event.atMillis();
     Act act = actAt(atMillis);
-    Rule rule = mustHold(act) && act.endMillis() <= atMillis ? Rule.STATEMENTS : Rule.ACCURACY;
+    Rule rule = mustHold(act) && act.endMillis() <= atMillis ? Rule.CONFIRMATIONS : Rule.ACCURACY;
     find(rule, event.verdict() + " at " + seconds(atMillis) + ", after: " + act);
   }
 
@@ -642,7 +646,7 @@ public final class Checker {
     }
   }
 
-  /** Checks what a statement promises besides the absence of a false verdict. */
+  /** Checks what a durable report promises besides the absence of a false verdict. */
   private void checkDurableReport(Act act, long untilMillis) {
     if (act.action() == Action.FORGET && lastBefore(act.beginMillis()) == null) {
       return; // there was nobody to retire yet
@@ -655,7 +659,7 @@ public final class Checker {
         && !hasRetired
         && !isNearFault(act)
         && !history.isLossy()) {
-      find(Rule.STATEMENTS, "without any fault: " + act);
+      find(Rule.CONFIRMATIONS, "without any fault: " + act);
     }
     if (!mustHold(act)) {
       return;
@@ -663,7 +667,7 @@ public final class Checker {
     List<Event> since = between(act.beginMillis(), untilMillis, e -> true);
     if (act.action().isLeaving()) {
       if (act.action() == Action.FORGET && since.stream().noneMatch(e -> e.is(LEFT))) {
-        find(Rule.STATEMENTS, "not retired: " + act);
+        find(Rule.CONFIRMATIONS, "not retired: " + act);
       }
       since.stream()
           // A minority cannot confirm a goodbye, so the client connects again to repeat it.
@@ -671,7 +675,7 @@ public final class Checker {
           .filter(e -> !e.is(LEFT) && !e.isPartial() && partitionThatHid(e).isEmpty())
           // So does one whose goodbye got no answer, and the next owner may not know it yet.
           .filter(e -> !e.is(ALIVE) || e.atMillis() > act.endMillis() || !isNearFault(act))
-          .forEach(e -> find(Rule.STATEMENTS, e.verdict() + " again after: " + act));
+          .forEach(e -> find(Rule.CONFIRMATIONS, e.verdict() + " again after: " + act));
     } else if (isJob()) {
       checkResult(act, since);
     } else if (act.action() == Action.FAILURE) {
@@ -681,9 +685,9 @@ public final class Checker {
           .filter(e -> !isAboutPreviousRun(e, act) && faultThatHid(e).isEmpty())
           // The repeat that was acknowledged may not have reached this judge yet.
           .filter(e -> !e.isPartial() || e.atMillis() >= act.endMillis())
-          .forEach(e -> find(Rule.STATEMENTS, "DEAD without the client's reason after: " + act));
+          .forEach(e -> find(Rule.CONFIRMATIONS, "DEAD without the client's reason after: " + act));
       if (since.stream().noneMatch(e -> e.is(DEAD)) && !isNearFault(act) && !history.isLossy()) {
-        find(Rule.STATEMENTS, "not DEAD before its restart, after: " + act);
+        find(Rule.CONFIRMATIONS, "not DEAD before its restart, after: " + act);
       }
     }
   }
@@ -712,7 +716,7 @@ public final class Checker {
           default -> true;
         };
     if (!hasShown) {
-      find(Rule.STATEMENTS, "no event for the result: " + act);
+      find(Rule.CONFIRMATIONS, "no event for the result: " + act);
     }
   }
 
@@ -749,7 +753,7 @@ public final class Checker {
               .filter(isReport)
               .isPresent();
       if (untilMillis > limitMillis(act) && !isStillReported) {
-        Rule rule = isGoodbye && mustHold(act) ? Rule.STATEMENTS : Rule.COMPLETENESS;
+        Rule rule = isGoodbye && mustHold(act) ? Rule.CONFIRMATIONS : Rule.COMPLETENESS;
         boolean isOnlyLate =
             !isGoodbye && !between(untilMillis, untilMillis + CROSSING_MILLIS, isReport).isEmpty();
         find(
@@ -811,7 +815,7 @@ public final class Checker {
         .count();
   }
 
-  /** The fine print allows that, but each repetition needs a fault as its reason. */
+  /** That is an allowed loss, but each repetition needs a fault as its reason. */
   private boolean mayBeToldTwice(List<Event> deaths) {
     return IntStream.range(1, deaths.size())
         .mapToObj(
@@ -842,7 +846,7 @@ public final class Checker {
       Rule otherwise = expected.contains(DEAD) ? Rule.COMPLETENESS : Rule.ACCURACY;
       boolean isBroken =
           mustHold(act) && (act.action() == Action.FAILURE || !expected.contains(DEAD));
-      find(isBroken ? Rule.STATEMENTS : otherwise, text + ", after: " + act);
+      find(isBroken ? Rule.CONFIRMATIONS : otherwise, text + ", after: " + act);
     }
   }
 

@@ -38,7 +38,7 @@ public interface ClientLink {
   }
 
   /**
-   * A beat or a statement.
+   * A beat or a durable report.
    *
    * @param number stays the same when the message is repeated
    * @param quietMillis 0 unless it announces a silence

@@ -22,7 +22,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Checks that every node keeps what was acknowledged about one id, and that nothing removed has
+ * Checks that every node still has what was acknowledged about one id, and that nothing removed has
  * come back.
  *
  * <p>A job's schedule, its verdict and a mute are each a register. At the end it must hold the
@@ -83,13 +83,17 @@ final class DurabilityRules {
       if (isCalm && one.isUnsure()) {
         find(Rule.RECOVERY, "without any fault at " + seconds(one.beginMillis()) + ": " + one);
       } else if (one.is(Status.DONE) && isWithoutAnyDisk(one)) {
-        find(Rule.MEMORY, "all disks were full at " + seconds(one.beginMillis()) + ", but: " + one);
+        find(
+            Rule.DURABILITY,
+            "all disks were full at " + seconds(one.beginMillis()) + ", but: " + one);
       } else if (one.verb() == Verb.PING
           && one.is(Status.NOT_FOUND)
           && urls().stream()
               .filter(url -> url.answer().secret().equals(one.call().secret()))
               .anyMatch(url -> mustWork(url, one.endMillis()))) {
-        find(Rule.MEMORY, "its ping URL was unknown at " + seconds(one.endMillis()) + ": " + one);
+        find(
+            Rule.DURABILITY,
+            "its ping URL was unknown at " + seconds(one.endMillis()) + ": " + one);
       }
     }
   }
@@ -129,7 +133,7 @@ final class DurabilityRules {
       String text = "the ping URL from " + seconds(url.endMillis());
       boolean works = kept.secrets().contains(url.answer().secret());
       if (!works && mustWork(url, Long.MAX_VALUE)) {
-        find(Rule.MEMORY, text + " is unknown" + atEnd(kept.node()));
+        find(Rule.DURABILITY, text + " is unknown" + atEnd(kept.node()));
       } else if (works && after(url).stream().anyMatch(it -> revokes(it) && it.is(Status.DONE))) {
         find(Rule.REMOVALS, text + " still works" + atEnd(kept.node()));
       }
@@ -154,7 +158,9 @@ final class DurabilityRules {
     List<Integer> lacking = new ArrayList<>(acknowledged);
     kept.runs().getOrDefault(id, List.of()).forEach(lacking::remove);
     if (!lacking.isEmpty()) {
-      find(Rule.MEMORY, "runs with the exit codes " + lacking + " are lost" + atEnd(kept.node()));
+      find(
+          Rule.DURABILITY,
+          "runs with the exit codes " + lacking + " are lost" + atEnd(kept.node()));
     }
   }
 
@@ -207,7 +213,7 @@ final class DurabilityRules {
     if (!right.contains(found)) {
       boolean wasRemoved = Set.of(ABSENT, LEFT).containsAll(right);
       String text = what + " is " + found + atEnd(node) + ", not " + String.join(" or ", right);
-      find(wasRemoved ? Rule.REMOVALS : Rule.MEMORY, text);
+      find(wasRemoved ? Rule.REMOVALS : Rule.DURABILITY, text);
     }
   }
 

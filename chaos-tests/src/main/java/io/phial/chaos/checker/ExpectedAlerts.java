@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** What a person must hear about one client, and what they may hear. */
+/** The alerts that one client must cause, and those that it may cause. */
 final class ExpectedAlerts {
   /** A steady client at 1 s is DEAD after this silence at the latest, unless Phial is blind. */
   static final long DEADLINE_MILLIS = 9_000;
@@ -110,7 +110,9 @@ final class ExpectedAlerts {
         .reduce(event.atMillis(), Math::max);
   }
 
-  /** Returns the failed runs. Each must be told even if the next run succeeds at once. */
+  /**
+   * Returns the failed runs. Each must cause a notification even if the next run succeeds at once.
+   */
   List<Event> failedRuns() {
     return events.stream()
         .filter(
@@ -224,7 +226,7 @@ final class ExpectedAlerts {
     return periods;
   }
 
-  /** True if the store was away at the last verdict, and a partition came before it was copied. */
+  /** True if Hazelcast was away at the last verdict, and a partition came before it was copied. */
   boolean isKnownOnlyBehindPartition(long atMillis) {
     Event last = lastEventAt(atMillis);
     return last != null

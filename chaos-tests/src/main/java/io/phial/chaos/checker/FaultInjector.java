@@ -3,8 +3,8 @@ package io.phial.chaos.checker;
 import java.util.function.Consumer;
 
 /**
- * What can be done to the nodes of a run, real or simulated. The {@link Nemesis} builds all faults
- * from these steps. They take effect in the order of the calls, and none blocks the caller.
+ * Injects single faults into the nodes of a run, real or simulated. The {@link Nemesis} builds all
+ * faults from these steps. They take effect in the order of the calls, and none blocks the caller.
  */
 public interface FaultInjector {
   /** Starts a node that has no process. */
@@ -35,7 +35,7 @@ public interface FaultInjector {
   Runnable disturbNetwork(NodeFault fault);
 
   /**
-   * Asks once whether all nodes that should run share all slots, reach each other and use one
+   * Asks once whether all nodes that should run share all slots, reach each other and use one view
    * store.
    */
   void askIfWhole(Consumer<Boolean> onAnswer);

@@ -24,7 +24,7 @@ final class GroundTruth {
     DOWN,
     /** It has not started, or has said goodbye. */
     AWAY,
-    /** The stories do not decide, or the fine print applies. */
+    /** The stories do not decide, or a loss is allowed. */
     OPEN
   }
 
@@ -74,9 +74,9 @@ final class GroundTruth {
         }
       }
     }
-    // A plain beat confirms nothing, so a service may be listed late, or never.
+    // A plain beat confirms nothing, so a service may be registered late, or never.
     truth.open(0, events.isEmpty() ? endMillis : events.get(0).atMillis());
-    return timing.isJob() ? truth : truth.withFinePrint(history, id, endMillis);
+    return timing.isJob() ? truth : truth.withAllowedLosses(history, id, endMillis);
   }
 
   static GroundTruth ofSite(History history, Site site, long endMillis) {
@@ -101,14 +101,14 @@ final class GroundTruth {
         }
       }
     }
-    return truth.withFinePrint(history, site.id(), endMillis);
+    return truth.withAllowedLosses(history, site.id(), endMillis);
   }
 
   /** Returns the truth about a group whose minimum applies from a time on. */
   static GroundTruth ofGroup(List<GroundTruth> members, long fromMillis, long endMillis) {
     GroundTruth truth =
         new GroundTruth(members.stream().mapToLong(it -> it.intervalMillis).max().orElse(0));
-    // Until its first member is listed, a group is unknown.
+    // Until its first member is registered, a group is unknown.
     long firstMillis =
         members.stream()
             .flatMap(it -> it.periods(new Period(0, endMillis), State.UP).stream())
@@ -133,7 +133,7 @@ final class GroundTruth {
   }
 
   /** A live client may be DEAD, and a crash may lose a verdict. */
-  private GroundTruth withFinePrint(History history, String id, long endMillis) {
+  private GroundTruth withAllowedLosses(History history, String id, long endMillis) {
     List<Event> events = history.events(id);
     for (Event event : events) {
       long atMillis = event.atMillis();

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Compares what the nodes said about an expected group with the stories of its members. */
 final class GroupRules {
-  /** A node that has missed the news of an expectation reads it from the store within 10 s. */
+  /**
+   * A node that has missed the announcement of an expectation reads it from the view store within
+   * 10 s.
+   */
   static final long SPREAD_MILLIS = 12_000;
 
   /** A node reuses a count for a moment, and a first beat may still be on its way. */

@@ -196,7 +196,8 @@ public final class History {
   /**
    * A change of a client's verdict.
    *
-   * @param key the same for all copies of one event: its judge, the judge's life and its number
+   * @param key the same for all copies of one event: its judge, the judge's incarnation and its
+   *     number
    * @param atMillis when the judge decided
    * @param seenMillis when a node passed it to its readers
    */
@@ -281,8 +282,8 @@ public final class History {
   /**
    * Creates an empty history.
    *
-   * @param isLossy true if packets between nodes are lost throughout, so that a statement may stay
-   *     unanswered without any other fault
+   * @param isLossy true if packets between nodes are lost throughout, so that a durable report may
+   *     stay unanswered without any other fault
    */
   public History(boolean isLossy) {
     this(isLossy, Notification.CLOSE_AFTER_MILLIS);
@@ -366,7 +367,7 @@ public final class History {
     snapshot.log().forEach(this::add);
   }
 
-  /** Adds what a node has kept until the end. */
+  /** Adds the durable state of a node at the end. */
   public synchronized void add(OperatorApi.Kept ofNode) {
     kept.add(ofNode);
   }

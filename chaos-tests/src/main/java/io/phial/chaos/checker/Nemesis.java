@@ -33,7 +33,7 @@ final class Nemesis {
 
   private final Plan plan;
   private final Backend backend;
-  private final FaultInjector machines;
+  private final FaultInjector injector;
   private final History history;
   private final Runnable onDone;
   private final List<Node> regular;
@@ -57,7 +57,7 @@ final class Nemesis {
       Plan plan, Collection<NodeFault> faults, Backend backend, History history, Runnable onDone) {
     this.plan = plan;
     this.backend = backend;
-    this.machines = backend.machines();
+    this.injector = backend.injector();
     this.history = history;
     this.onDone = onDone;
     coming = new ArrayList<>(faults);
@@ -85,7 +85,7 @@ final class Nemesis {
         coming.stream().filter(it -> it.kind() == Kind.OLD_DISK).findFirst().orElse(null);
     if (oldDisk != null && !oldDisk.equals(copiedFor)) {
       copiedFor = oldDisk;
-      machines.copyDisk(oldDisk.node());
+      injector.copyDisk(oldDisk.node());
     } else if (coming.isEmpty()) {
       isDone = true;
       onDone.run();
@@ -160,7 +160,7 @@ final class Nemesis {
       case KILL, KILL_ALL, EMPTY_DISK, OLD_DISK -> {
         hit.forEach(Node::kill);
         if (fault.kind().isLossOfDisk()) {
-          machines.replaceDisk(fault.node(), fault.kind() == Kind.OLD_DISK);
+          injector.replaceDisk(fault.node(), fault.kind() == Kind.OLD_DISK);
         }
         healLater.accept(restart);
       }
@@ -185,7 +185,7 @@ final class Nemesis {
                 healLater.accept(stepClocks(hit, fault.stepMillis()));
                 restart.run();
               });
-      case CUT, LOSS, STORE_AWAY, PARTITION -> healLater.accept(machines.disturbNetwork(fault));
+      case CUT, LOSS, STORE_AWAY, PARTITION -> healLater.accept(injector.disturbNetwork(fault));
     }
   }
 
@@ -199,7 +199,7 @@ final class Nemesis {
    * The spare takes its disk with it. Like a careful operator, it waits until nobody needs that.
    */
   private void leaveOnceWhole(long calmSinceMillis, Runnable then) {
-    machines.askIfWhole(
+    injector.askIfWhole(
         isWhole -> {
           long sinceMillis = active.size() > 1 ? backend.nowMillis() : calmSinceMillis;
           if (active.size() == 1 && isWhole) {
@@ -252,8 +252,8 @@ final class Nemesis {
   }
 
   private Runnable stepClocks(List<Node> nodes, long stepMillis) {
-    nodes.forEach(node -> machines.setClock(node.index, stepMillis));
-    return () -> nodes.forEach(node -> machines.setClock(node.index, 0));
+    nodes.forEach(node -> injector.setClock(node.index, stepMillis));
+    return () -> nodes.forEach(node -> injector.setClock(node.index, 0));
   }
 
   private void later(long millis, Runnable first, Runnable second) {
@@ -284,7 +284,7 @@ final class Nemesis {
           healed.clear();
           onChange();
         };
-    backend.later(POLL_MILLIS, () -> machines.askIfWhole(onAnswer));
+    backend.later(POLL_MILLIS, () -> injector.askIfWhole(onAnswer));
   }
 
   /** What the faults want of one process. */
@@ -323,7 +323,7 @@ final class Nemesis {
 
     private void kill(NodeProcess victim) {
       if (victim.equals(process)) {
-        machines.kill(index);
+        injector.kill(index);
         onEnded(victim);
       }
     }
@@ -337,7 +337,7 @@ final class Nemesis {
       }
       stopping.onEnded.add(then);
       if (stopping.onEnded.size() == 1) {
-        machines.stop(index, () -> onEnded(stopping));
+        injector.stop(index, () -> onEnded(stopping));
         backend.later(STOP_MILLIS, () -> kill(stopping));
       }
     }
@@ -362,18 +362,18 @@ final class Nemesis {
       if (heldDown == 0 && process == null) {
         process = new NodeProcess();
         launchedMillis = backend.nowMillis();
-        machines.start(index);
+        injector.start(index);
       }
     }
 
     Runnable freeze() {
       NodeProcess frozen = process;
       if (frozen != null && frozen.freezes++ == 0) {
-        machines.setFrozen(index, true);
+        injector.setFrozen(index, true);
       }
       return () -> {
         if (frozen != null && frozen.equals(process) && --frozen.freezes == 0) {
-          machines.setFrozen(index, false);
+          injector.setFrozen(index, false);
         }
       };
     }
@@ -381,11 +381,11 @@ final class Nemesis {
     Runnable fillDisk() {
       NodeProcess writer = process;
       if (writer != null && writer.fullDisks++ == 0) {
-        machines.setDiskFull(index, true);
+        injector.setDiskFull(index, true);
       }
       return () -> {
         if (writer != null && writer.equals(process) && --writer.fullDisks == 0) {
-          machines.setDiskFull(index, false);
+          injector.setDiskFull(index, false);
         }
       };
     }

@@ -38,7 +38,7 @@ public record NodeFault(Kind kind, int node, int peer, long atMillis, long lasts
     CUT(5, 20),
     /** A share of the packets between it and the other nodes is dropped, in both directions. */
     LOSS(8, 20),
-    /** No node reaches the store, while gossip works. */
+    /** No node reaches Hazelcast, while gossip works. */
     STORE_AWAY(8, 20),
     /** It freezes again and again; see {@link #pausesMillis}. */
     PAUSES(20, 60),
@@ -85,7 +85,7 @@ public record NodeFault(Kind kind, int node, int peer, long atMillis, long lasts
       return this == STOP || this == SHRINK || this == WRONG_CLOCK;
     }
 
-    /** Returns whether the store begins anew. */
+    /** Returns whether the view store begins anew. */
     public boolean isRestartOfAll() {
       return this == STOP_ALL || this == KILL_ALL || this == ONE_BY_ONE;
     }

@@ -5,9 +5,10 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What a person reads about one alert.
+ * One notification about an alert, as a person reads it.
  *
- * @param key the same for all news of one alert; empty if the message does not tell which it is
+ * @param key the same for all notifications of one alert; empty if the message does not tell which
+ *     it is
  * @param count how many clients the alert stands for, or 0 if the message does not tell
  */
 public record Notification(

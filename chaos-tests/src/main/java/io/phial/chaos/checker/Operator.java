@@ -13,8 +13,8 @@ import java.util.random.RandomGenerator;
 import java.util.stream.LongStream;
 
 /**
- * Looks after one job or one mute. It makes one call at a time, at any node and so on both sides of
- * a partition, and records each. {@link DurabilityRules} says what must remain of them.
+ * Manages one job or one mute. It makes one call at a time, at any node and so on both sides of a
+ * partition, and records each. {@link DurabilityRules} says what must remain of them.
  */
 public final class Operator {
   /** All its jobs and mutes begin with this. It is muted, so no receiver may hear of those jobs. */

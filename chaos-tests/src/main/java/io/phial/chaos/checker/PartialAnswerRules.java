@@ -14,10 +14,13 @@ import java.util.stream.LongStream;
 
 /**
  * Finds the partial answers and verdicts that no fault explains. The other rules ask less of those,
- * so nodes that always doubted would pass them. {@link AlertRules} does the same for alerts.
+ * so nodes that marked everything as partial would pass them. {@link AlertRules} does the same for
+ * alerts.
  */
 final class PartialAnswerRules {
-  /** An answer is also partial for a moment while a change spreads, or a node reads the store. */
+  /**
+   * An answer is also partial for a moment while a change spreads, or a node reads the view store.
+   */
   private static final long MOMENT_MILLIS = 3_000;
 
   private PartialAnswerRules() {}

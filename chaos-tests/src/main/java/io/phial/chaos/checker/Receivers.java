@@ -35,10 +35,10 @@ public final class Receivers {
   private static final Pattern LINE = Pattern.compile("([A-Z]+)[^:]*: (.*?)(?:: (.*))?");
   private static final Pattern RESOLVED =
       Pattern.compile("(?:OPENED AND )?RESOLVED (?:after|within) ([^ :]+)");
-  private static final Pattern FOLD = Pattern.compile("([0-9]+) clients? ha(?:s|ve) failed");
+  private static final Pattern GROUPED = Pattern.compile("([0-9]+) clients? ha(?:s|ve) failed");
 
   private final History history;
-  private final Set<String> openFolds = ConcurrentHashMap.newKeySet();
+  private final Set<String> openGrouped = ConcurrentHashMap.newKeySet();
 
   /** From now on, the history's rules demand that both are told of all that fails. */
   public Receivers(History history) {
@@ -104,12 +104,13 @@ public final class Receivers {
         };
     String title = parts.group(2);
     String reason = Objects.requireNonNullElse(parts.group(3), "");
-    // A fold of a group's members has the same title as the group, and closes without a count.
-    boolean isFold = count(reason) > 0 || (news == News.CLOSED && openFolds.remove(title));
-    if (isFold && news == News.OPEN) {
-      openFolds.add(title);
+    // A grouped alert about a group's members has the same title as the group, and closes without a
+    // count.
+    boolean isGrouped = count(reason) > 0 || (news == News.CLOSED && openGrouped.remove(title));
+    if (isGrouped && news == News.OPEN) {
+      openGrouped.add(title);
     }
-    Kind kind = isFold ? Kind.MANY : kindOf(title);
+    Kind kind = isGrouped ? Kind.MANY : kindOf(title);
     String subject = title.replaceFirst("^(clients$|Phial )", "");
     Matcher resolved = RESOLVED.matcher(line);
     if (resolved.lookingAt() && (kind == Kind.CLIENT || kind == Kind.GROUP)) {
@@ -132,7 +133,7 @@ public final class Receivers {
   }
 
   private static int count(String reason) {
-    Matcher fold = FOLD.matcher(reason);
-    return fold.lookingAt() ? Integer.parseInt(fold.group(1)) : 0;
+    Matcher grouped = GROUPED.matcher(reason);
+    return grouped.lookingAt() ? Integer.parseInt(grouped.group(1)) : 0;
   }
 }

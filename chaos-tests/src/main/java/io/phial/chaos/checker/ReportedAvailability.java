@@ -4,7 +4,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.util.List;
 
-/** What the nodes say about the past, once a run is over. Times are those of the run. */
+/**
+ * The availability and the outage lengths that the nodes report once a run is over. Times are those
+ * of the run.
+ */
 public interface ReportedAvailability {
   /** An answer of {@code /v1/availability}, in milliseconds. */
   record Shares(long up, long down, long left, long unknown, int outages) {
@@ -20,7 +23,7 @@ public interface ReportedAvailability {
    * What an alert says about its subject, which has recovered.
    *
    * @param source where it says so
-   * @param isMeasured true for a client or a group, and false for a fold or a problem
+   * @param isMeasured true for a client or a group, and false for a grouped alert or a problem
    * @param downMillis -1 if it does not say
    * @param saidMillis when it has said so, or else its recovery
    */

@@ -32,8 +32,8 @@ public record Result(
     COMPLETENESS,
     /** A death is reported by the client's own deadline, plus the time that faults explain. */
     DETECTION_TIME,
-    /** A statement holds if it was acknowledged, or if no fault was near. */
-    STATEMENTS,
+    /** A durable report holds if it was acknowledged, or if no fault was near. */
+    CONFIRMATIONS,
     /** After the faults have healed, each client's last event agrees with the API. */
     AGREEMENT,
     /** A group is a problem if it has too few live members, and only then. */
@@ -58,8 +58,8 @@ public record Result(
     SHARE,
     /** All nodes, the alerts, the history and the chat give an outage the same length. */
     SAME_NUMBERS,
-    /** Every node keeps each acknowledged job, ping URL, mute and run. */
-    MEMORY,
+    /** Each acknowledged job, ping URL, mute and run is durable on every node. */
+    DURABILITY,
     /** No job, ping URL or mute comes back after its removal was acknowledged. */
     REMOVALS,
     /** The cluster is whole again after each fault, and answers its clients. */
@@ -114,7 +114,8 @@ public record Result(
   public record Detection(long millis, boolean isDuringFault) {}
 
   /**
-   * Returns the name under which {@link FailingRules} lists a finding, such as "memory for jobs".
+   * Returns the name under which {@link FailingRules} lists a finding, such as "durability for
+   * jobs".
    */
   public String nameOf(Finding finding) {
     String id = finding.id();
@@ -260,7 +261,7 @@ public record Result(
       partial += history.events(id).stream().filter(Event::isPartial).count();
     }
     lines.add(history.ids().size() + " clients, " + partial + " partial verdicts");
-    lines.add("statements: " + counts(durableReports));
+    lines.add("durable reports: " + counts(durableReports));
     Map<OperatorApi.Status, Integer> calls = new TreeMap<>();
     for (String id : history.operatedIds()) {
       history.attempts(id).forEach(call -> calls.merge(call.answer().status(), 1, Integer::sum));

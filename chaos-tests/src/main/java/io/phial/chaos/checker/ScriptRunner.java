@@ -6,7 +6,7 @@ import java.util.random.RandomGenerator;
 
 /** Plays a script on a backend whose cluster is ready. */
 public final class ScriptRunner {
-  /** Time for the last statement, the silence that it announces, and most of the bound. */
+  /** Time for the last durable report, the silence that it announces, and most of the bound. */
   private static final long SETTLE_MILLIS = 30_000;
 
   private static final long COUNT_MILLIS = 250;
@@ -36,9 +36,9 @@ public final class ScriptRunner {
     for (Story story : script.stories()) {
       if (!MqttDevices.isDevice(story.id()) || backend.broker().isPresent()) {
         RandomGenerator random = Script.random(plan, story.id());
-        ScriptedClient player =
+        ScriptedClient client =
             new ScriptedClient(story, plan.durationMillis(), backend, history, random);
-        backend.later(story.startMillis(), player::nextStep);
+        backend.later(story.startMillis(), client::nextStep);
       }
     }
     backend.broker().ifPresent(this::planAbsences);

@@ -14,11 +14,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client. It plays its story by the failover rules of {@code docs/reference/protocol.md}, and
+ * A client that plays its story by the failover rules of {@code docs/reference/protocol.md}, and
  * records what it really did. It waits for one answer at a time.
  */
 final class ScriptedClient {
-  /** How long a client repeats a statement. */
+  /** How long a client repeats a durable report. */
   private static final long REPEAT_MILLIS = 10_000;
 
   /** How long a connection stays open after its client has gone on without it. */
@@ -100,7 +100,7 @@ final class ScriptedClient {
     if (awaited == 0 || step.action() == Action.CRASH || step.action() == Action.HANG) {
       play(step);
     } else {
-      // Otherwise a statement could overtake the client's own last beat.
+      // Otherwise a durable report could overtake the client's own last beat.
       onIdle = () -> play(step);
     }
   }
@@ -213,7 +213,7 @@ final class ScriptedClient {
   private void state(Step step, Kind kind, long quietMillis) {
     Consumer<Outcome> then =
         outcome -> {
-          // Without an acknowledgement, give the node time to read the statement and to close.
+          // Without an acknowledgement, give the node time to read the durable report and to close.
           close(outcome == Outcome.SENT ? 1_000 : 0);
           finish(step, outcome);
         };

@@ -20,7 +20,7 @@ public record Site(String id, boolean isProbed, long intervalMillis, List<Phase>
   /** So many failed checks in a row make a site DEAD. */
   static final int FAILURES = 4;
 
-  /** No run has so many that their alerts fold into one. */
+  /** No run has so many that their alerts are grouped into one. */
   private static final int PROBED = 5;
 
   private static final int AGENTS = 3;

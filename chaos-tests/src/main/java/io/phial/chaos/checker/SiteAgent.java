@@ -22,7 +22,7 @@ final class SiteAgent {
   private final History history;
   private final RandomGenerator random;
   private final Protocol protocol;
-  private final ScriptedClient player;
+  private final ScriptedClient client;
   private CheckResults results;
 
   SiteAgent(Site site, Backend backend, History history, RandomGenerator random) {
@@ -31,12 +31,12 @@ final class SiteAgent {
     this.history = history;
     this.random = random;
     protocol = site.phases().isEmpty() ? Protocol.UDP : Protocol.TCP;
-    player = new ScriptedClient(new Story(site.id(), 0, List.of()), 0, backend, history, random);
+    client = new ScriptedClient(new Story(site.id(), 0, List.of()), 0, backend, history, random);
     results = CheckResults.none((int) site.intervalMillis());
   }
 
   void start() {
-    player.lose(protocol == Protocol.UDP ? LOSS_SHARE : 0);
+    client.lose(protocol == Protocol.UDP ? LOSS_SHARE : 0);
     play(Action.START);
     check(backend.nowMillis());
   }
@@ -46,7 +46,7 @@ final class SiteAgent {
     boolean hasPassed = site.call(NO_NODE, backend.nowMillis(), history) == Outcome.PASSED;
     results = before.after(hasPassed ? "" : ClientLink.FAILURE_REASON);
     if (before.failed() != 0 || !hasPassed) {
-      player.tell(results);
+      client.tell(results);
     }
     if (results.failuresInARow() == Site.FAILURES) {
       play(Action.FAILURE);
@@ -58,6 +58,6 @@ final class SiteAgent {
   }
 
   private void play(Action action) {
-    player.turnTo(new Step(action, protocol, random.nextInt(backend.nodes()), 0, 0));
+    client.turnTo(new Step(action, protocol, random.nextInt(backend.nodes()), 0, 0));
   }
 }

@@ -13,12 +13,13 @@ import java.util.stream.Stream;
  * @param other findings of the remaining rules, such as a false DEAD or a false alert
  * @param gaps why parts of the run could not be checked
  */
-record FindingsByPromise(long deadline, long memory, long other, List<String> gaps) {
+record FindingsByPromise(long deadline, long durability, long other, List<String> gaps) {
   static final FindingsByPromise NONE = new FindingsByPromise(0, 0, 0, List.of());
 
   private static final Set<Rule> DEADLINE =
       Set.of(Rule.COMPLETENESS, Rule.DETECTION_TIME, Rule.DELIVERY, Rule.PROMISE);
-  private static final Set<Rule> MEMORY = Set.of(Rule.STATEMENTS, Rule.MEMORY, Rule.REMOVALS);
+  private static final Set<Rule> DURABILITY =
+      Set.of(Rule.CONFIRMATIONS, Rule.DURABILITY, Rule.REMOVALS);
 
   /**
    * Reads what {@code phial-chaos check} prints.
@@ -28,7 +29,7 @@ record FindingsByPromise(long deadline, long memory, long other, List<String> ga
   static FindingsByPromise parse(String report) {
     List<String> gaps = report.lines().filter(line -> line.startsWith("not checked: ")).toList();
     long deadline = 0;
-    long memory = 0;
+    long durability = 0;
     long other = 0;
     for (Rule rule : Rule.values()) {
       Matcher line = Pattern.compile("(?m)^findings, " + rule + ": (\\d+)$").matcher(report);
@@ -38,19 +39,19 @@ record FindingsByPromise(long deadline, long memory, long other, List<String> ga
         }
       } else if (DEADLINE.contains(rule)) {
         deadline += Long.parseLong(line.group(1));
-      } else if (MEMORY.contains(rule)) {
-        memory += Long.parseLong(line.group(1));
+      } else if (DURABILITY.contains(rule)) {
+        durability += Long.parseLong(line.group(1));
       } else {
         other += Long.parseLong(line.group(1));
       }
     }
-    return new FindingsByPromise(deadline, memory, other, gaps);
+    return new FindingsByPromise(deadline, durability, other, gaps);
   }
 
   FindingsByPromise plus(FindingsByPromise more) {
     return new FindingsByPromise(
         deadline + more.deadline,
-        memory + more.memory,
+        durability + more.durability,
         other + more.other,
         Stream.concat(gaps.stream(), more.gaps.stream()).toList());
   }

@@ -98,7 +98,7 @@ final class PromiseClaims {
             "one deadline: deaths told late or never",
             "one memory: acknowledged changes lost or undone",
             "other findings of the checker");
-    List<Long> counts = List.of(found.deadline(), found.memory(), found.other());
+    List<Long> counts = List.of(found.deadline(), found.durability(), found.other());
     for (int i = 0; i < texts.size(); i++) {
       if (counts.get(i) > 0 || found.gaps().isEmpty()) {
         claims.none(texts.get(i) + " (" + where + ")", "", counts.get(i));

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Six of the SDK's watchers must miss and double nothing while nodes are killed in turn.
+ * Six of the SDK's watchers must neither miss nor repeat a change while nodes are killed in turn.
  *
  * <p>Ten clients start per second. Each reports its own death a few seconds after a node has
  * accepted it, so the truth is known without asking a node: one start, then one death.
@@ -58,7 +58,7 @@ class WatcherClaims extends ClusterSuite {
 
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
   private final ExecutorService threads = Executors.newCachedThreadPool();
-  private final List<Future<String>> lives = new CopyOnWriteArrayList<>();
+  private final List<Future<String>> startedClients = new CopyOnWriteArrayList<>();
   private final List<Recording> recordings = new ArrayList<>();
 
   @Test
@@ -74,8 +74,8 @@ class WatcherClaims extends ClusterSuite {
     starts.cancel(false);
     timer.submit(() -> {}).get();
     List<String> ids = new ArrayList<>();
-    for (Future<String> life : lives) {
-      ids.add(life.get());
+    for (Future<String> started : startedClients) {
+      ids.add(started.get());
     }
 
     if (Poll.until(
@@ -105,8 +105,8 @@ class WatcherClaims extends ClusterSuite {
   }
 
   private void startClient() {
-    String id = PREFIX + lives.size();
-    lives.add(threads.submit(() -> live(id)));
+    String id = PREFIX + startedClients.size();
+    startedClients.add(threads.submit(() -> live(id)));
   }
 
   private String live(String id) throws InterruptedException {

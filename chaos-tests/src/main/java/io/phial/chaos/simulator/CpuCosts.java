@@ -1,8 +1,8 @@
 package io.phial.chaos.simulator;
 
 /**
- * What takes time on a simulated node that has a limited processor. The ratios are those of a
- * profile of real nodes, in round numbers.
+ * The processor time of each kind of work on a simulated node that has a limited processor. The
+ * ratios are those of a profile of real nodes, in round numbers.
  */
 enum CpuCosts {
   /** Reading a datagram, and answering it at once. */

@@ -36,7 +36,7 @@ import java.util.function.Predicate;
 
 /**
  * Runs the real {@link AlertEvaluator} and {@link AlertSender} of one node, as {@code AlertService}
- * and {@code HealthSurveyCollector} do. Requests between nodes need the store.
+ * and {@code HealthSurveyCollector} do. Requests between nodes need Hazelcast.
  */
 final class SimAlerts implements AlertEvaluator.Port {
   private final SimProcess process;

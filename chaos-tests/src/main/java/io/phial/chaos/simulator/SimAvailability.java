@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** Answers the questions about the past, as {@code HistoryApi} does. */
+/** Answers queries for availability, as {@code HistoryApi} does. */
 record SimAvailability(SimCheck run) implements ReportedAvailability {
   private static final ObjectMapper JSON = new ObjectMapper();
 

@@ -17,7 +17,7 @@ final class SimBroker implements Backend.Broker {
 
   private final SimCheck run;
   private boolean isUp = true;
-  private int life;
+  private int incarnation;
 
   SimBroker(SimCheck run) {
     this.run = run;
@@ -31,7 +31,7 @@ final class SimBroker implements Backend.Broker {
   public void kill() {
     run.log("the broker is killed");
     isUp = false;
-    life++;
+    incarnation++;
     List.copyOf(subscribers).forEach(SimBrokerConnector.Session::reset);
     subscribers.clear();
   }
@@ -45,13 +45,13 @@ final class SimBroker implements Backend.Broker {
   /** Returns the link of a device with a last will. */
   ClientLink link(String id) {
     return new ClientLink() {
-      private int connectedToLife = -1;
+      private int connectedToIncarnation = -1;
 
       @Override
       public void send(int node, Message message, Consumer<Outcome> onOutcome) {
         Outcome outcome = isUp ? Outcome.ACKNOWLEDGED : Outcome.UNANSWERED;
         if (isUp) {
-          connectedToLife = life;
+          connectedToIncarnation = incarnation;
           subscribers.forEach(session -> session.publish(id));
         }
         run.cluster.time.later(HOP_NANOS, () -> onOutcome.accept(outcome));
@@ -59,7 +59,7 @@ final class SimBroker implements Backend.Broker {
 
       @Override
       public void close() {
-        if (connectedToLife == life) {
+        if (connectedToIncarnation == incarnation) {
           subscribers.forEach(session -> session.publishWill(id));
         }
       }

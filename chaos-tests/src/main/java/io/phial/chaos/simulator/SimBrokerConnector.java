@@ -15,7 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** One node's connection to the broker, as {@link BrokerConnector} keeps it. */
+/** One node's connection to the broker, as {@link BrokerConnector} maintains it. */
 final class SimBrokerConnector {
   private static final int RETRY_TICKS = 4;
   private static final int SILENT_TICKS_MAX = 20;

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** One node's event bus. It finds other nodes through the store, and loses what it cannot send. */
+/** One node's event bus. It finds other nodes through Hazelcast, and loses what it cannot send. */
 record SimBus(SimProcess process) {
   /** Runs a task in another process, if that is in reach. */
   void send(SimProcess other, Consumer<SimProcess> task) {

@@ -55,7 +55,7 @@ public final class SimCheck implements Backend, Backend.Sites, FaultInjector {
   private static final long POLL_NANOS = 400 * MILLI;
   private static final long CATCH_UP_MILLIS = 15_000;
 
-  /** Each seed has a fast, a busy or a slow store. */
+  /** Each seed has a fast, a busy or a slow view store. */
   private static final List<Long> STORE_LATENCIES = List.of(2 * MILLI, 30 * MILLI, 300 * MILLI);
 
   final SimCluster cluster;
@@ -75,7 +75,7 @@ public final class SimCheck implements Backend, Backend.Sites, FaultInjector {
   private final Set<String> clients = new LinkedHashSet<>();
   final long storeLatencyNanos;
 
-  /** How many faults block the port of the store. */
+  /** How many faults block the port of Hazelcast. */
   int storeBlocks;
 
   /** How many datagrams a socket holds. */
@@ -249,7 +249,7 @@ public final class SimCheck implements Backend, Backend.Sites, FaultInjector {
   }
 
   @Override
-  public FaultInjector machines() {
+  public FaultInjector injector() {
     return this;
   }
 
@@ -316,7 +316,7 @@ public final class SimCheck implements Backend, Backend.Sites, FaultInjector {
       }
       case STORE_AWAY -> {
         storeBlocks++;
-        // TCP has backed off, so the store needs a while to notice.
+        // TCP has backed off, so Hazelcast needs a while to notice.
         yield () -> later(cluster.random.nextLong(3_000), () -> storeBlocks--);
       }
       default -> throw new IllegalArgumentException("fault must be of the network, was " + fault);

@@ -21,8 +21,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node's end of a client's connection. It acknowledges as the table of statements in {@code
- * docs/reference/protocol.md} says, and closes after a refusal.
+ * The node's end of a client's connection. It acknowledges as the table of durable reports in
+ * {@code docs/reference/protocol.md} says, and closes after a refusal.
  */
 final class SimConnection implements ConnectionListener {
   /** The way between a client and a node, which loses nothing. */

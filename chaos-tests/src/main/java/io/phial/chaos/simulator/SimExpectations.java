@@ -47,7 +47,7 @@ final class SimExpectations {
     table = new Expectations(process.replicatedStore, List.of(), Story.WITHIN_MILLIS * MILLI);
   }
 
-  /** Begins to tell the shards. Call it once the memory has loaded. */
+  /** Begins to pass expectations to the shards. Call it once the replicated store has loaded. */
   void start() {
     List<Consumer<EventService.Owners.Task>> shards = new ArrayList<>();
     for (ShardLoop loop : process.shards.all()) {

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** One node's TCP connections to the others, as {@code StreamConnections} keeps them. */
+/** One node's TCP connections to the others, as {@code StreamConnections} maintains them. */
 final class SimStreams implements Routing.Network {
   /** About the size of a beat in a stream. */
   private static final int BEAT_BYTES = 32;

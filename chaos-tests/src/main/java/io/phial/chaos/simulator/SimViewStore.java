@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * One node's access to a model of Hazelcast. An operation needs all members, so it hangs while one
  * of them is frozen, dead or cut off and not yet evicted. Members that evict each other go on with
- * a copy each, and a node that starts without reaching any member founds an empty store. Two stores
- * merge when they reach each other again.
+ * a copy each, and a node that starts without reaching any member founds an empty view store. Two
+ * view stores merge when they reach each other again.
  */
 final class SimViewStore implements ViewStore {
   private static final long TIMEOUT_NANOS =
@@ -39,7 +39,7 @@ final class SimViewStore implements ViewStore {
 
   private static final int TURNS_MAX = 3;
 
-  /** What the members of one store share. */
+  /** What the members of one view store share. */
   private static final class Shared {
 
     final Map<Integer, Map.Entry<Long, byte[]>> timings = new TreeMap<>();
@@ -154,7 +154,10 @@ final class SimViewStore implements ViewStore {
     }
   }
 
-  /** This side goes on with a copy. The other keeps the old store, in which this side is silent. */
+  /**
+   * This side goes on with a copy. The other keeps the old view store, in which this side is
+   * silent.
+   */
   private void evict(SimViewStore member) {
     Shared old = shared;
     Shared copy = new Shared();
@@ -179,7 +182,9 @@ final class SimViewStore implements ViewStore {
         + process.random.nextLong(process.run.storeLatencyNanos);
   }
 
-  /** Runs an operation as soon as the store can. Never completes if this session ends first. */
+  /**
+   * Runs an operation as soon as the view store can. Never completes if this session ends first.
+   */
   <T> Future<T> call(Supplier<T> operation) {
     Promise<T> result = Promise.promise();
     int ofSession = session;

@@ -9,10 +9,10 @@ import static io.phial.chaos.checker.NodeFault.Kind.PAUSES;
 import static io.phial.chaos.checker.Result.Rule.ACCURACY;
 import static io.phial.chaos.checker.Result.Rule.AGREEMENT;
 import static io.phial.chaos.checker.Result.Rule.COMPLETENESS;
+import static io.phial.chaos.checker.Result.Rule.CONFIRMATIONS;
 import static io.phial.chaos.checker.Result.Rule.DETECTION_TIME;
 import static io.phial.chaos.checker.Result.Rule.GROUPS;
 import static io.phial.chaos.checker.Result.Rule.RECOVERY;
-import static io.phial.chaos.checker.Result.Rule.STATEMENTS;
 import static io.phial.chaos.checker.Story.Action.CRASH;
 import static io.phial.chaos.checker.Story.Action.EXPECT;
 import static io.phial.chaos.checker.Story.Action.FAILURE;
@@ -74,7 +74,7 @@ class CheckerTest {
         .event(15, "DEAD")
         .event(16, "ALIVE")
         .failed(17)
-        .breaks(STATEMENTS);
+        .breaks(CONFIRMATIONS);
   }
 
   private static Client failingAtOnce() {
@@ -149,15 +149,15 @@ class CheckerTest {
   }
 
   @Test
-  void shouldWaitLongerOnlyForACrowdOfMostServices() {
-    assertThat(crowd(50, 20)).isEmpty();
-    assertThat(crowd(50, 21)).containsOnly(DETECTION_TIME);
-    assertThat(crowd(145, 35)).isEmpty();
-    assertThat(crowd(145, 36)).containsOnly(DETECTION_TIME);
+  void shouldWaitLongerOnlyForAMassFailureOfMostServices() {
+    assertThat(massFailure(50, 20)).isEmpty();
+    assertThat(massFailure(50, 21)).containsOnly(DETECTION_TIME);
+    assertThat(massFailure(145, 35)).isEmpty();
+    assertThat(massFailure(145, 36)).containsOnly(DETECTION_TIME);
   }
 
   /** Checks 150 clients, some of which hang at 10 s. */
-  private static List<Rule> crowd(int dying, int deadAt) {
+  private static List<Rule> massFailure(int dying, int deadAt) {
     History history = new History(false);
     for (int i = 0; i < 150; i++) {
       Client client = new Client(history, "c" + i).starts(0).event(0, "ALIVE");
@@ -198,11 +198,11 @@ class CheckerTest {
         .containsExactly(COMPLETENESS);
     assertThat(forgotten(39, GOODBYE).check("not listed").findings())
         .extracting(Finding::rule)
-        .containsExactly(STATEMENTS);
+        .containsExactly(CONFIRMATIONS);
   }
 
   @Test
-  void shouldWantAServiceListedIfTheHistoryHasKeptItsStart() {
+  void shouldWantAServiceRegisteredIfItsStartIsDurable() {
     assertThat(forgotten(39, CRASH).event(39, "ALIVE").check("not listed").findings())
         .extracting(Finding::rule)
         .containsExactly(COMPLETENESS, AGREEMENT);
@@ -241,11 +241,11 @@ class CheckerTest {
   @Test
   void shouldWantARunThatHangsOrFailsDead() {
     started().event(14, "DEAD").breaks();
-    started().event(13, "DEAD").breaks(STATEMENTS);
+    started().event(13, "DEAD").breaks(CONFIRMATIONS);
     started().event(16, "DEAD").breaks(DETECTION_TIME);
     started().says(11, FAILURE, 0, ACKNOWLEDGED).failed(11).breaks();
-    started().says(11, FAILURE, 0, ACKNOWLEDGED).event(12, "DEAD").breaks(STATEMENTS);
-    started().event(14, "DEAD").says(20, JOB, 12, ACKNOWLEDGED).breaks(STATEMENTS);
+    started().says(11, FAILURE, 0, ACKNOWLEDGED).event(12, "DEAD").breaks(CONFIRMATIONS);
+    started().event(14, "DEAD").says(20, JOB, 12, ACKNOWLEDGED).breaks(CONFIRMATIONS);
   }
 
   private static Client started() {
@@ -264,13 +264,13 @@ class CheckerTest {
   @Test
   void shouldHoldAnAcknowledgedGoodbye() {
     nearFault(GOODBYE, 0, ACKNOWLEDGED).event(10, "LEFT").breaks();
-    nearFault(GOODBYE, 0, ACKNOWLEDGED).breaks(STATEMENTS);
-    nearFault(GOODBYE, 0, ACKNOWLEDGED).event(16, "DEAD").breaks(STATEMENTS);
+    nearFault(GOODBYE, 0, ACKNOWLEDGED).breaks(CONFIRMATIONS);
+    nearFault(GOODBYE, 0, ACKNOWLEDGED).event(16, "DEAD").breaks(CONFIRMATIONS);
     nearFault(GOODBYE, 0, ACKNOWLEDGED)
         .event(10, "LEFT")
         .event(20, "ALIVE")
         .event(21, "LEFT")
-        .breaks(STATEMENTS);
+        .breaks(CONFIRMATIONS);
   }
 
   @Test
@@ -284,9 +284,9 @@ class CheckerTest {
 
   @Test
   void shouldHoldEveryDurableReportWithoutAFault() {
-    running().says(10, GOODBYE, 0, SENT).event(16, "DEAD").breaks(STATEMENTS);
-    running().says(10, GOODBYE, 0, UNANSWERED).event(16, "DEAD").breaks(STATEMENTS);
-    running().says(10, FAILURE, 0, SENT).event(13, "DEAD").breaks(STATEMENTS);
+    running().says(10, GOODBYE, 0, SENT).event(16, "DEAD").breaks(CONFIRMATIONS);
+    running().says(10, GOODBYE, 0, UNANSWERED).event(16, "DEAD").breaks(CONFIRMATIONS);
+    running().says(10, FAILURE, 0, SENT).event(13, "DEAD").breaks(CONFIRMATIONS);
     running()
         .says(10, FAILURE, 0, SENT)
         .event(10, "DEAD", false, ClientLink.FAILURE_REASON)
@@ -296,7 +296,7 @@ class CheckerTest {
   @Test
   void shouldHoldAnAcknowledgedSilenceUntilItEnds() {
     nearFault(QUIET, 1_000, ACKNOWLEDGED).breaks();
-    nearFault(QUIET, 1_000, ACKNOWLEDGED).event(16, "DEAD").breaks(STATEMENTS);
+    nearFault(QUIET, 1_000, ACKNOWLEDGED).event(16, "DEAD").breaks(CONFIRMATIONS);
     assertThat(nearFault(QUIET, 1_000, ACKNOWLEDGED).check("UNKNOWN").findings()).isEmpty();
     nearFault(QUIET, 1_000, UNANSWERED).event(16, "DEAD").breaks();
     nearFault(QUIET, 30, ACKNOWLEDGED).event(46, "DEAD").breaks();
@@ -306,7 +306,7 @@ class CheckerTest {
   @Test
   void shouldMoveAJobsDeadlineOnlyForAnAcknowledgedBeat() {
     job(ACKNOWLEDGED).event(20, "DEAD").breaks();
-    job(ACKNOWLEDGED).event(12, "DEAD").breaks(STATEMENTS);
+    job(ACKNOWLEDGED).event(12, "DEAD").breaks(CONFIRMATIONS);
     job(UNANSWERED).event(12, "DEAD").breaks();
     job(UNANSWERED).event(10, "DEAD").breaks(ACCURACY);
   }
@@ -340,7 +340,7 @@ class CheckerTest {
     Result result = nearFault(GOODBYE, 0, ACKNOWLEDGED).event(16, "DEAD").check("DEAD");
     assertThat(result.details())
         .containsSubsequence(
-            "c1, statements: DEAD at 16.00 s",
+            "c1, confirmations: DEAD at 16.00 s",
             "0.00 s  client  start over tcp at n1",
             "9.00 s  fault   freeze n1",
             "10.00 s  client  goodbye over tcp at n1, acknowledged",
@@ -350,21 +350,21 @@ class CheckerTest {
   @Test
   void shouldWantAnExpectedClientDeadOnceAndRetired() {
     expected().event(14, "DEAD").breaks();
-    expected().event(11, "DEAD").breaks(STATEMENTS);
+    expected().event(11, "DEAD").breaks(CONFIRMATIONS);
     expected().event(40, "DEAD").breaks(DETECTION_TIME);
     expected().event(14, "DEAD").event(50, "DEAD").breaks(COMPLETENESS);
     assertThat(expected().event(14, "DEAD").check("not listed").findings()).isNotEmpty();
     expected().event(14, "DEAD").says(50, FORGET, 0, ACKNOWLEDGED).event(50, "LEFT").breaks();
-    expected().event(14, "DEAD").says(50, FORGET, 0, ACKNOWLEDGED).breaks(STATEMENTS);
+    expected().event(14, "DEAD").says(50, FORGET, 0, ACKNOWLEDGED).breaks(CONFIRMATIONS);
     expected().event(14, "DEAD").says(50, FORGET, 0, UNANSWERED).event(50, "LEFT").breaks();
-    expected().event(14, "DEAD").says(50, FORGET, 0, UNANSWERED).breaks(STATEMENTS);
+    expected().event(14, "DEAD").says(50, FORGET, 0, UNANSWERED).breaks(CONFIRMATIONS);
   }
 
   @Test
   void shouldWantEachRunOfACrashLoopToShow() {
     running().does(10, CRASH).event(10, "SUSPECT").starts(12).event(12, "ALIVE").breaks();
     running().does(10, CRASH).starts(12).breaks(COMPLETENESS);
-    running().says(10, FAILURE, 0, ACKNOWLEDGED).starts(11).breaks(STATEMENTS);
+    running().says(10, FAILURE, 0, ACKNOWLEDGED).starts(11).breaks(CONFIRMATIONS);
   }
 
   @Test

@@ -295,7 +295,7 @@ class ScriptRunnerTest {
     }
 
     @Override
-    public FaultInjector machines() {
+    public FaultInjector injector() {
       return this;
     }
 

@@ -29,8 +29,8 @@ class FindingsByPromiseTest {
   }
 
   @Test
-  void shouldCountALostGoodbyeAgainstTheMemory() {
-    assertThat(read(of(Rule.STATEMENTS))).isEqualTo(new FindingsByPromise(0, 1, 0, List.of()));
+  void shouldCountALostGoodbyeAgainstDurability() {
+    assertThat(read(of(Rule.CONFIRMATIONS))).isEqualTo(new FindingsByPromise(0, 1, 0, List.of()));
   }
 
   @Test

@@ -49,7 +49,7 @@ final class Bystander {
     if (must(during, "PUT /v1/clients/" + id + "/beat?exit=3&incarnation=1").status() == 200) {
       failures.add(new Failure(id, during, nowNanos));
     }
-    // Otherwise its own alerts would fold into one.
+    // Otherwise its own alerts would be grouped into one.
     for (; forgotten < failures.size() && isTold(failures.get(forgotten)); forgotten++) {
       must(during, "DELETE /v1/expectations/" + failures.get(forgotten).id);
     }

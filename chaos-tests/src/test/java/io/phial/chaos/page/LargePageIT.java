@@ -32,7 +32,7 @@ class LargePageIT {
             .withSettings(List.of("clients.max=" + 2 * clients));
     try (Browser browser = new Browser();
         DemoCluster cluster = new DemoCluster(spec)) {
-      cluster.verdicts().keepOnly(sighting -> false);
+      cluster.verdicts().keepOnly(observed -> false);
       cluster.start();
       var options =
           List.of(

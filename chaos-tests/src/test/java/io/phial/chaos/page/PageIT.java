@@ -83,7 +83,7 @@ class PageIT {
                 // After another tenant's death, a flood passes only as fast as the log allows.
                 .withSettings(
                     List.of("clients.max=1000000", "events.capacity=100000", "expect.within=5s")));
-    cluster.verdicts().keepOnly(sighting -> sighting.event().kind().equals(VerdictEvent.NODE));
+    cluster.verdicts().keepOnly(observed -> observed.event().kind().equals(VerdictEvent.NODE));
     cluster.start();
     shop = startClients("shop/web-", "--clients=12", "--interval=500ms", "--jitter=50ms");
     send("PUT", LONG_ID);

@@ -57,8 +57,8 @@ class BrokenCoreTest {
       delimiter = '|',
       textBlock =
           """
-          acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isRetried()) request.answer(Reply.APPLIED); | --seed 3 --clients services --gap 250ms --faults kill-all,full-disk --loss 30 | statements
-          ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seed 4 --clients services --gap 250ms --faults freeze | '(agreement|statements)'
+          acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isRetried()) request.answer(Reply.APPLIED); | --seed 3 --clients services --gap 250ms --faults kill-all,full-disk --loss 30 | confirmations
+          ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seed 4 --clients services --gap 250ms --faults freeze | '(agreement|confirmations)'
           holds no verdicts | owner/Owner | onLag(lagNanos, | onLag(0, | --seed 1 --clients services --gap 500ms --faults none --loss 30 | accuracy
           misses no expected client | owner/Owner | && !shard.isSettling() | && false | --seed 1 --clients expected --gap 8s --faults none | completeness
           counts the taken over as gone | health/Health | UNCERTAIN(Level.UNSURE, true) | UNCERTAIN(Level.UNSURE, false) | --seed 1 --clients steady,groups --faults kill | groups
@@ -68,9 +68,9 @@ class BrokenCoreTest {
           never alerts about blind time | alert/HealthSurvey | conditions.add(blind(one)) | {} | --seed 1 --clients devices --faults broker-down | promise
           alerts only about long blind periods | shard/Shard | 'postponed > 0 || isOngoing' | isOngoing | --seed 55 --clients devices --faults broker-flaps | promise
           takes the dead for well | health/Health | DEAD(Level.FAILING, false), | DEAD(Level.WELL, false), | --seed 1 --clients services --gap 8s --faults none | delivery
-          acknowledges before any disk has it | replication/ReplicatedStore | return request.durable().future(); | return Future.succeededFuture(); | --seed 1 --clients operators --gap 4s --faults full-disk | memory
+          acknowledges before any disk has it | replication/ReplicatedStore | return request.durable().future(); | return Future.succeededFuture(); | --seed 1 --clients operators --gap 4s --faults full-disk | durability
           forgets removals | replication/Replica | taken.addAll(own); | own.stream().filter(row -> !row.isRemoval()).forEach(taken::add); | --seed 1 --clients operators --gap 4s --faults kill-all | removals
-          lets the first disk win | owner/ClientStore | row.hasServiceState() && !replicatedStore.isOwn(row) | false | --seed 1 --clients services --gap 1s --faults partition | statements
+          lets the first disk win | owner/ClientStore | row.hasServiceState() && !replicatedStore.isOwn(row) | false | --seed 1 --clients services --gap 1s --faults partition | confirmations
           counts no failed check | check/CheckTable | entry.unflushedMillis.add(millis); | {} | --seed 3 --clients sites --faults none | share
           dates an outage from its verdict | shard/ClientJudge | Onset onset = onset(row, to, nowNanos); | Onset onset = new Onset(nowNanos, nowNanos); | --seed 1 --clients services --gap 8s --faults none | length
           takes a group without members for gone | availability/Availability | minimum > 0 ? State.DOWN : State.LEFT | State.LEFT | --seed 6 --clients services,groups --gap 8s --faults none | length

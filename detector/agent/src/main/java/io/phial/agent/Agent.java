@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class Agent implements AutoCloseable {
   private static final long GLANCE_MILLIS = 50;
 
-  /** Without a process to watch, a glance only shows that the thread is not stuck. */
+  /** Without a process to watch, a quick check only shows that the thread is not stuck. */
   private static final long IDLE_GLANCE_MILLIS = 20_000;
 
   private static final long STUCK_NANOS = 60_000_000_000L;
@@ -66,7 +66,7 @@ final class Agent implements AutoCloseable {
   private volatile long turnNanos = System.nanoTime();
   private long nextLookNanos = System.nanoTime();
 
-  /** That of the program's latest run, or the agent's own before the first. */
+  /** That of the program's latest incarnation, or the agent's own before the first. */
   private final AtomicLong incarnation = new AtomicLong(System.currentTimeMillis());
 
   /** Binds the ports. Watching and reporting begin with {@link #start}. */
@@ -93,7 +93,7 @@ final class Agent implements AutoCloseable {
         new LivenessReporter(
             watches(config, proc, push),
             push,
-            life ->
+            startCount ->
                 new SdkSender(
                     config, incarnation.updateAndGet(Agent::nextIncarnation), ejector, log),
             log,

@@ -9,8 +9,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 
 /**
- * Ejects a sick program from its Service, for as long as the nodes grant that. Without an answer
- * from them, it serves. Thread-safe.
+ * Holds the lease that ejects a failing program from its Service, for as long as the nodes renew
+ * it. Without an answer from them, the program serves. Thread-safe.
  */
 final class EjectionLease {
   static final String SERVING = "serving";

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reports watch results to the cluster: beats and the result of each check while the program runs,
  * a goodbye on a clean exit, and GONE on any other exit. The sender decides when failed checks are
- * a failure. {@link FailedCheckReporter} speaks for a program that does not run.
+ * a failure. {@link FailedCheckReporter} reports on a program that does not run.
  *
  * <p>An exit is clean if the program ({@link #leave}) or its supervisor ({@link #ending}) announced
  * it, or if the supervisor does so shortly afterwards, as the kubelet does when a Job ends. Call

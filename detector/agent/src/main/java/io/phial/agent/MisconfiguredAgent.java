@@ -54,7 +54,9 @@ final class MisconfiguredAgent {
     }
   }
 
-  /** Lists a sidecar's program as DEAD, because nobody reads the log of a pod that looks well. */
+  /**
+   * Registers a sidecar's program as DEAD, because nobody reads the log of a pod that looks well.
+   */
   static void report(String problem, AgentConfig config, RegistrationFailureLog unregistered) {
     if (config.endingFile().isEmpty()) {
       return;

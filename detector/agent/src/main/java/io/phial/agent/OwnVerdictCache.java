@@ -12,14 +12,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the program's own verdict and group at hand, so that the agent can answer even if the first
+ * Caches the program's own verdict and group, so that the agent can answer even if the first
  * request comes while all nodes are down. Thread-safe; one thread calls {@link #poll}.
  */
 final class OwnVerdictCache {
   /** Older answers are stale. A request for the program's verdict also waits this long. */
   static final Duration FRESH = Duration.ofMillis(250);
 
-  /** The poll interval while the program is not listed, as it may just have started. */
+  /** The poll interval while the program is not registered, as it may just have started. */
   private static final Duration UNLISTED = Duration.ofSeconds(3);
 
   private record Cached(GroupState state, long keptNanos) {

@@ -73,7 +73,7 @@ final class ProcessWatch implements ProgramWatch {
     return STILL_THERE;
   }
 
-  // Opening and splitting the file for each glance cost about a millicore more.
+  // Opening and splitting the file for each quick check cost about a millicore more.
   private boolean isStillThere() {
     if (statFile == null) {
       return false;
@@ -101,7 +101,7 @@ final class ProcessWatch implements ProgramWatch {
               ? null
               : new RandomAccessFile(proc.resolve(next.pid + "/stat").toFile(), "r");
     } catch (IOException e) {
-      // Each glance is a full check then.
+      // Each quick check is a full check then.
       statFile = null;
     }
   }

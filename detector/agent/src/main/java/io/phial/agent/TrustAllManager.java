@@ -10,7 +10,10 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** For checks that never leave the machine, where no certificate could name the address. */
+/**
+ * Trusts every certificate. Only for checks that never leave the machine, where no certificate
+ * could name the address.
+ */
 final class TrustAllManager implements X509TrustManager {
   /** One context lets each check resume the session of the last. */
   private static @Nullable SSLContext context;

@@ -43,37 +43,37 @@ class LivenessReporterTest {
     }
   }
 
-  private HeartbeatSender sender(long life) {
+  private HeartbeatSender sender(long startCount) {
     return new HeartbeatSender() {
       @Override
       public void beat(String payload) {
-        said.add(life + " beat " + payload);
+        said.add(startCount + " beat " + payload);
       }
 
       @Override
       public void checked(String problem) {
-        checks.add(life + " " + (problem.isEmpty() ? "passed" : problem));
+        checks.add(startCount + " " + (problem.isEmpty() ? "passed" : problem));
       }
 
       @Override
       public void left(String how) {
-        said.add((life + " left " + how).strip());
+        said.add((startCount + " left " + how).strip());
       }
 
       @Override
       public void gone(String how) {
-        said.add(life + " gone " + how);
+        said.add(startCount + " gone " + how);
         whileReporting.run();
       }
 
       @Override
       public void handedOver() {
-        said.add(life + " handed over");
+        said.add(startCount + " handed over");
       }
 
       @Override
       public void abandoned() {
-        said.add(life + " abandoned");
+        said.add(startCount + " abandoned");
       }
 
       @Override
@@ -156,7 +156,7 @@ class LivenessReporterTest {
   }
 
   @Test
-  void shouldTellAtAGlanceThatItIsGoneAndStartANewLifeAfterwards() {
+  void shouldFindAnExitByAQuickCheckAndStartANewIncarnationAfterwards() {
     bothAlive(5);
     drain();
     process.next = WatchResult.gone("process 7 is gone");

@@ -12,7 +12,7 @@ import java.util.random.RandomGenerator;
 abstract sealed class ClientProtocol permits UdpProtocol, TcpProtocol, HttpProtocol {
   final ProtocolOptions options;
   final RandomGenerator random;
-  final ConnectionStatusTracker tally;
+  final ConnectionStatusTracker tracker;
   final DurableReportRetries durableReports;
   final BeatSchedule schedule;
   final CheckResultsSchedule results = new CheckResultsSchedule();
@@ -24,12 +24,12 @@ abstract sealed class ClientProtocol permits UdpProtocol, TcpProtocol, HttpProto
     this.options = options;
     this.random = random;
     payload = options.payload();
-    tally = new ConnectionStatusTracker(options.nodes(), listener);
-    durableReports = new DurableReportRetries(tally, this::onDurableReport);
+    tracker = new ConnectionStatusTracker(options.nodes(), listener);
+    durableReports = new DurableReportRetries(tracker, this::onDurableReport);
     schedule = new BeatSchedule(options.intervalNanos());
   }
 
-  /** Sends the pending statement, or the beat that follows the end of one. */
+  /** Sends the pending durable report, or the beat that follows the end of one. */
   abstract void onDurableReport(long nowNanos);
 
   /** Starts registration. */
@@ -42,7 +42,8 @@ abstract sealed class ClientProtocol permits UdpProtocol, TcpProtocol, HttpProto
   abstract void background(boolean value, long nowNanos);
 
   /**
-   * Repeats a statement until the cluster confirms it, or {@link DurableReportRetries} gives up.
+   * Repeats a durable report until the cluster confirms it, or {@link DurableReportRetries} gives
+   * up.
    */
   final void state(DurableReport durableReport, long nowNanos) {
     durableReports.add(durableReport, nowNanos);
@@ -59,7 +60,9 @@ abstract sealed class ClientProtocol permits UdpProtocol, TcpProtocol, HttpProto
   /** Sends the results of the checks, unless the client may not beat either. */
   abstract void sendResultsIfDue(long nowNanos);
 
-  /** True if the results must precede the pending statement, because they say when it began. */
+  /**
+   * True if the results must precede the pending durable report, because they say when it began.
+   */
   final boolean isFailureOfChecks() {
     return durableReports.isFailure() && !durableReports.isFailedCheck() && results.hasFailure();
   }
@@ -102,6 +105,6 @@ abstract sealed class ClientProtocol permits UdpProtocol, TcpProtocol, HttpProto
   }
 
   final ConnectionStatus status() {
-    return tally.status(schedule.intervalNanos());
+    return tracker.status(schedule.intervalNanos());
   }
 }

@@ -38,7 +38,7 @@ public interface ConnectionStatusListener {
   default void onRefused(Endpoint node, String reason, Duration retryAfter) {}
 
   /**
-   * The client gave up a statement that the cluster did not confirm. It may still take effect.
+   * The client gave up a durable report that the cluster did not confirm. It may still take effect.
    *
    * @param durableReport "goodbye", "failure", "unhealthy", "quiet", "handover", "run start" or
    *     "run end"

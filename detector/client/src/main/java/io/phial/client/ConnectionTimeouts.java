@@ -76,7 +76,7 @@ final class ConnectionTimeouts {
     return Math.max(usualNanos, roundTrip.timeoutNanos() + SEGMENT_REPEATED_NANOS);
   }
 
-  /** How long a statement may wait for its confirmation at one node. */
+  /** How long a durable report may wait for its confirmation at one node. */
   long durableReportNanos() {
     return answerNanos(DURABLE_REPORT_NANOS);
   }

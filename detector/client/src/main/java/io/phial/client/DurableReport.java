@@ -26,7 +26,7 @@ record DurableReport(
     FAILURE,
     /** A failure after which the client waits for its health check to pass again. */
     UNHEALTHY,
-    /** An agent's report that lists its program without a beat. */
+    /** An agent's report that registers its program without a beat. */
     FAILED_CHECK,
     /** The start of a job's run. Its text is a query, as is that of the end. */
     RUN_START,
@@ -55,7 +55,7 @@ record DurableReport(
     return (int) Math.max(0, Math.min(BeatCodec.SILENCE_MILLIS_MAX, millisLeft.getAsLong()));
   }
 
-  /** True if the client stops after this statement. */
+  /** True if the client stops after this durable report. */
   boolean isLast() {
     return kind != Kind.QUIET && kind != Kind.UNHEALTHY;
   }

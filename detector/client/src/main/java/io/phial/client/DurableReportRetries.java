@@ -6,14 +6,14 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which statement a client repeats, and for how long. The transport sends it and reports
- * the answer. A new statement replaces the pending one. Not thread-safe.
+ * Decides which durable report a client repeats, and for how long. The transport sends it and
+ * reports the answer. A new durable report replaces the pending one. Not thread-safe.
  */
 final class DurableReportRetries {
   // A cluster that is down must not hold up every shutdown.
   private static final long UNREACHABLE_NANOS = 1_000_000_000L;
 
-  private final ConnectionStatusTracker tally;
+  private final ConnectionStatusTracker tracker;
   private final LongConsumer send;
 
   private @Nullable DurableReport pending;
@@ -27,13 +27,14 @@ final class DurableReportRetries {
   // The cluster has confirmed a failure, and the health check has not passed since.
   private boolean isReportedDead;
 
-  // It was so when the pending statement began. A pass does not make a repeat a new failure.
+  // A failure was already confirmed when the pending durable report began. A pass does not make a
+  // repeat a new failure.
   private boolean isRepeat;
 
-  /** {@code send} gets the time, and sends the pending statement or else a plain beat. */
-  DurableReportRetries(ConnectionStatusTracker tally, LongConsumer send) {
+  /** {@code send} gets the time, and sends the pending durable report or else a plain beat. */
+  DurableReportRetries(ConnectionStatusTracker tracker, LongConsumer send) {
 
-    this.tally = tally;
+    this.tracker = tracker;
     this.send = send;
   }
 
@@ -52,7 +53,7 @@ final class DurableReportRetries {
       add(new DurableReport(Kind.FAILURE, health.why(), () -> 0, next.confirmed(), ""), nowNanos);
     } else if (!health.isPassing() && next.kind() == Kind.QUIET) {
       // It counts as a beat.
-      tally.unconfirmed(next.name(), health.why());
+      tracker.unconfirmed(next.name(), health.why());
       next.confirmed().complete(false);
     } else {
       settle(false);
@@ -111,14 +112,14 @@ final class DurableReportRetries {
     }
   }
 
-  /** Gives up the pending statement and warns. After a silence has failed, beats resume. */
+  /** Gives up the pending durable report and warns. After a silence has failed, beats resume. */
   void fail(String why, long nowNanos) {
     if (pending == null) {
       return;
     }
     Kind kind = pending.kind();
     if (!isFailedCheck()) { // Its sender repeats it, and would flood the log.
-      tally.unconfirmed(pending.name(), why);
+      tracker.unconfirmed(pending.name(), why);
     }
     settle(false);
     if (kind == Kind.QUIET) {
@@ -137,7 +138,7 @@ final class DurableReportRetries {
   void onWake(long nowNanos) {
     boolean isOver = is(Kind.QUIET) && silenceMillis() == 0;
     if (pending != null && (isOver || nowNanos - wakeAtNanos(nowNanos + 1) >= 0)) {
-      fail(tally.problem(), nowNanos);
+      fail(tracker.problem(), nowNanos);
     }
     if (isFailureOwed() && nowNanos - begunNanos >= ProtocolTimes.DURABLE_REPORT_NANOS) {
       add(DurableReport.of(Kind.UNHEALTHY, health.why()), nowNanos);
@@ -182,7 +183,7 @@ final class DurableReportRetries {
     return is(Kind.FAILURE) || is(Kind.UNHEALTHY);
   }
 
-  /** True if a beat would undo the pending statement, or hide a failed health check. */
+  /** True if a beat would undo the pending durable report, or hide a failed health check. */
   boolean forbidsBeats() {
     return !health.isUp() || pending != null;
   }
@@ -209,7 +210,7 @@ final class DurableReportRetries {
     return silence != null && silence.silenceMillis() > 0;
   }
 
-  /** True when the last statement was confirmed or given up. */
+  /** True when the last durable report was confirmed or given up. */
   boolean isDone() {
     return done;
   }

@@ -21,8 +21,8 @@ public final class FailedChecks {
   }
 
   /**
-   * Reports that the watched program fails its check, and stops the client. This lists the program
-   * without a beat. Use a new client for each report, and repeat it while the check fails.
+   * Reports that the watched program fails its check, and stops the client. This registers the
+   * program without a beat. Use a new client for each report, and repeat it while the check fails.
    *
    * @return true if the cluster has the report
    * @throws IllegalStateException if the client does not use manual beats

@@ -4,7 +4,7 @@ import io.phial.protocol.CheckResults;
 import java.time.Duration;
 
 /**
- * What the results of a program's health check add up to. Immutable.
+ * The state of a program's health check, from its results so far. Immutable.
  *
  * @param results those since the first pass, because a slow start says nothing about later checks
  * @param failuresMax how many failures in a row make the client DEAD
@@ -12,7 +12,7 @@ import java.time.Duration;
  * @param why the reason for the cluster; empty while the check passes
  */
 record HealthCheckState(CheckResults results, int failuresMax, int startFailures, String why) {
-  /** That of a client without a check. */
+  /** The state of a client without a check. */
   static final HealthCheckState UNCHECKED = starting(Duration.ofSeconds(1), 1).after("");
 
   private static final int START_FAILURES_MAX = 60;
@@ -23,7 +23,7 @@ record HealthCheckState(CheckResults results, int failuresMax, int startFailures
         CheckResults.none((int) period.toMillis()), failuresMax, 0, NEVER_CAME_UP);
   }
 
-  /** Returns the health after another check, which has passed if the problem is empty. */
+  /** Returns the state after another check, which has passed if the problem is empty. */
   HealthCheckState after(String problem) {
     if (!hasPassed() && !problem.isEmpty()) {
       int count = Math.min(startFailures + 1, START_FAILURES_MAX);

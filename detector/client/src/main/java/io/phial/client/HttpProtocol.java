@@ -19,14 +19,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends beats and statements as HTTP requests, one at a time. That passes any reverse proxy, but no
- * closed connection tells the cluster of a crash. Not thread-safe.
+ * Sends beats and durable reports as HTTP requests, one at a time. That passes any reverse proxy,
+ * but no closed connection tells the cluster of a crash. Not thread-safe.
  */
 final class HttpProtocol extends ClientProtocol {
   private static final long PAUSE_NANOS_MIN = 100 * MILLI;
   private static final long PAUSE_NANOS_MAX = 5 * SECOND;
 
-  /** A statement waits for the cluster's disks. */
+  /** A durable report waits for the cluster's disks. */
   private static final int ANSWER_MILLIS_MAX = 5_000;
 
   private static final int ANSWER_MILLIS_MIN = 1_000;
@@ -138,19 +138,19 @@ final class HttpProtocol extends ClientProtocol {
     }
     sent = durableReports.pending();
     if (durableReports.is(Kind.GOODBYE) && isJob) {
-      durableReports.fail(tally.problem(), nowNanos); // It would retire that job.
+      durableReports.fail(tracker.problem(), nowNanos); // It would retire that job.
       return;
     }
     isWaiting = true;
     sentNanos = nowNanos;
     if (sent == null) {
       isBeatDue = false;
-      tally.beat();
+      tracker.beat();
       results.onBeat();
       long millis =
           Math.max(
               ANSWER_MILLIS_MIN, Math.min(schedule.intervalNanos() / MILLI, ANSWER_MILLIS_MAX));
-      network.accept(new Request(tally.node(), "PUT", target(service()), payload, (int) millis));
+      network.accept(new Request(tracker.node(), "PUT", target(service()), payload, (int) millis));
     } else {
       network.accept(request(sent));
     }
@@ -158,7 +158,7 @@ final class HttpProtocol extends ClientProtocol {
 
   @Override
   void sendResultsIfDue(long nowNanos) {
-    boolean isFree = !isWaiting && tally.isRegistered();
+    boolean isFree = !isWaiting && tracker.isRegistered();
     if (isFree && durableReports.permitsResults() && results.isDue(nowNanos)) {
       sendResults();
     }
@@ -177,7 +177,7 @@ final class HttpProtocol extends ClientProtocol {
             latest.failed(),
             latest.periodMillis(),
             encoded(LineParser.reason(latest.cause())));
-    network.accept(new Request(tally.node(), "PUT", target, "", ANSWER_MILLIS_MIN));
+    network.accept(new Request(tracker.node(), "PUT", target, "", ANSWER_MILLIS_MIN));
   }
 
   private Request request(DurableReport durableReport) {
@@ -202,7 +202,7 @@ final class HttpProtocol extends ClientProtocol {
             || durableReports.is(Kind.QUIET)
             || durableReports.is(Kind.HANDOVER);
     return new Request(
-        tally.node(),
+        tracker.node(),
         isPut ? "PUT" : "DELETE",
         target(query),
         durableReport.log(),
@@ -265,7 +265,7 @@ final class HttpProtocol extends ClientProtocol {
     }
     isJob = answer.status == 409 || (isJob && answer.status != 200);
     boolean isCurrent = sent != null && sent.equals(durableReports.pending());
-    // Nobody needs to leave who was never listed.
+    // A client that was never registered needs no goodbye.
     if (answer.status == 200 || (answer.status == 404 && answer.problem.startsWith("no client "))) {
       failures = 0;
       if (isCurrent) {
@@ -288,35 +288,35 @@ final class HttpProtocol extends ClientProtocol {
     if (follows() && answer.intervalMillis > 0) {
       schedule.interval(answer.intervalMillis * MILLI, nowNanos);
     }
-    if (!tally.isRegistered()) {
-      tally.registered(tally.node(), schedule.intervalNanos());
+    if (!tracker.isRegistered()) {
+      tracker.registered(tracker.node(), schedule.intervalNanos());
     }
-    tally.acknowledged(tally.node(), nowNanos - sentNanos);
+    tracker.acknowledged(tracker.node(), nowNanos - sentNanos);
   }
 
   /** Tries each node at once, and then pauses for longer after each round. */
   private void onFailed(Answer answer, boolean isCurrent, long nowNanos) {
     failures++;
-    int rounds = failures / tally.size();
+    int rounds = failures / tracker.size();
     long pauseNanos =
-        failures % tally.size() == 0
+        failures % tracker.size() == 0
             ? Math.min(PAUSE_NANOS_MAX, PAUSE_NANOS_MIN << Math.min(rounds, 8))
             : 0;
     // A longer pause would keep a program silent after the cluster is back.
     pauseNanos =
         Math.min(pauseNanos, durableReports.isPending() ? SECOND : schedule.intervalNanos());
     notBeforeNanos = nowNanos + pauseNanos;
-    tally.unregistered();
+    tracker.unregistered();
     if (answer.status / 100 == 4) {
-      tally.refused(tally.node(), answer.problem, pauseNanos);
+      tracker.refused(tracker.node(), answer.problem, pauseNanos);
     } else {
-      tally.unreachable(tally.node(), failures, answer.problem);
+      tracker.unreachable(tracker.node(), failures, answer.problem);
     }
     durableReports.unreachable(answer.status == 0 && rounds > 0);
     // Another attempt would get the same answer. A token may be renewed, though.
     if (isCurrent && (answer.status == 400 || answer.status == 403 || answer.status == 409)) {
-      durableReports.fail(tally.problem(), nowNanos);
+      durableReports.fail(tracker.problem(), nowNanos);
     }
-    tally.redirect(tally.after(tally.node()));
+    tracker.redirect(tracker.after(tracker.node()));
   }
 }

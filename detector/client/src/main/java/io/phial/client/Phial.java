@@ -64,9 +64,10 @@ import org.jspecify.annotations.Nullable;
  * phone.background(true);
  * }</pre>
  *
- * <p>A goodbye, a failure and a silence are <em>statements</em>. The client repeats a statement for
- * up to 10 s, at other nodes too, until the cluster confirms it. Otherwise it logs a warning.
- * Methods that return the outcome block meanwhile. In a listener they return false at once.
+ * <p>A goodbye, a failure and a silence are <em>durable reports</em>. The client repeats a durable
+ * report for up to 10 s, at other nodes too, until the cluster confirms it. Otherwise it logs a
+ * warning. Methods that return the outcome block meanwhile. In a listener they return false at
+ * once.
  *
  * <p>All clients of a process share one daemon thread. Thread-safe.
  */
@@ -615,7 +616,7 @@ public final class Phial implements AutoCloseable {
 
     /**
      * Sets how many {@linkplain #healthyWhen health checks} must fail in a row to make the client
-     * DEAD. The default is 4. Fewer find an outage sooner, and more ride out a longer hiccup.
+     * DEAD. The default is 4. Fewer find an outage sooner, and more tolerate a longer disturbance.
      *
      * @throws IllegalArgumentException when it is not 1 to 60
      */
@@ -723,7 +724,7 @@ public final class Phial implements AutoCloseable {
               address,
               graceMillis);
       Duration promised = interval == null ? Duration.ofSeconds(1) : interval;
-      long life = incarnation == null ? Incarnations.next(id) : incarnation;
+      long chosenIncarnation = incarnation == null ? Incarnations.next(id) : incarnation;
       boolean leavesInterval = interval == null && !profile.isEmpty() && graceMillis == 0;
       return new ProtocolOptions(
           id,
@@ -731,7 +732,7 @@ public final class Phial implements AutoCloseable {
           used,
           nanos(promised),
           leavesInterval,
-          life,
+          chosenIncarnation,
           manual,
           usage,
           nanos(background),

@@ -116,9 +116,9 @@ final class TcpProtocol extends ClientProtocol {
     waiting.unmarkDurableReport();
     refusals = 0;
     known |= durableReports.is(Kind.FAILED_CHECK) || durableReports.isRun();
-    // A failure is news even if the program never sent a beat.
+    // A failure must be reported even if the program never sent a beat.
     if (durableReports.isLast() && !known && !durableReports.is(Kind.FAILURE)) {
-      durableReports.fail(tally.problem(), nowNanos);
+      durableReports.fail(tracker.problem(), nowNanos);
     } else if (state == State.PAUSING) {
       backoff.reset();
       connect(nowNanos);
@@ -162,7 +162,7 @@ final class TcpProtocol extends ClientProtocol {
   /** Disconnects during the silence, because an idle connection might not survive it. */
   private void onSilenceConfirmed(long nowNanos) {
     durableReports.confirm();
-    tally.disconnected();
+    tracker.disconnected();
     out.disconnect();
     state = State.PAUSING;
     // Check once per interval for the end of the silence. Jitter spreads out returning clients.
@@ -222,12 +222,12 @@ final class TcpProtocol extends ClientProtocol {
 
   private void connect(long nowNanos) {
     state = State.CONNECTING;
-    dueNanos = nowNanos + timeout.connectNanos(attempts, tally.size(), nowNanos);
+    dueNanos = nowNanos + timeout.connectNanos(attempts, tracker.size(), nowNanos);
     waiting.clear();
 
     line.setLength(0);
     closeReason = "";
-    out.connect(tally.node());
+    out.connect(tracker.node());
   }
 
   /** The socket has connected. {@link #onConnected} follows when TLS and the token are ready. */
@@ -266,7 +266,7 @@ final class TcpProtocol extends ClientProtocol {
     if (durableReports.isPending() && !isEnding()) {
       waiting.markDurableReport();
     }
-    tally.beat();
+    tracker.beat();
     silenceNanos = nowNanos - writtenNanos;
     writtenNanos = nowNanos;
     waiting.add(nowNanos);
@@ -314,7 +314,7 @@ final class TcpProtocol extends ClientProtocol {
       follow(IntervalLine.decode(text) * MILLI, nowNanos);
     } else if (RedirectPolicy.isHint(text)) {
       boolean stays = durableReports.forbidsBeats();
-      onMoved(stays ? null : hints.follow(text, tally.endpoint(), nowNanos), nowNanos);
+      onMoved(stays ? null : hints.follow(text, tracker.endpoint(), nowNanos), nowNanos);
     } else if (text.startsWith("ERR ")) {
       onError(text, nowNanos);
     } else if (closeReason.isEmpty() && !text.isBlank()) {
@@ -331,7 +331,7 @@ final class TcpProtocol extends ClientProtocol {
 
     boolean closes = retryAfterNanos > 0 || AccessErrorText.isRefusal(text);
     closeReason = closes ? text.substring(4) : closeReason;
-    tally.refused(tally.node(), text.substring(4), retryAfterNanos);
+    tracker.refused(tracker.node(), text.substring(4), retryAfterNanos);
     int limitMillis = TcpLineEncoder.quietMillisMax(text);
     // A silence that is too long gets this line in place of its ACK.
     boolean isSilenceRefused =
@@ -347,7 +347,7 @@ final class TcpProtocol extends ClientProtocol {
       quietMillisMax = limitMillis;
       onDurableReport(nowNanos);
     } else if (isSilenceRefused) {
-      durableReports.fail(tally.problem(), nowNanos);
+      durableReports.fail(tracker.problem(), nowNanos);
     }
   }
 
@@ -356,7 +356,7 @@ final class TcpProtocol extends ClientProtocol {
     if (to == null || !out.mayFollow(to)) {
       return;
     }
-    if (tally.follow(to)) {
+    if (tracker.follow(to)) {
       out.learn(to);
     }
     out.disconnect();
@@ -372,15 +372,15 @@ final class TcpProtocol extends ClientProtocol {
       return;
     }
     if (!durableReports.isPending()) {
-      // A statement delays the acks, which says nothing about the network.
+      // A durable report delays the acks, which says nothing about the network.
       timeout.answered(roundTripNanos);
     }
-    if (!tally.isRegistered()) {
+    if (!tracker.isRegistered()) {
       attempts = 0;
       backoff.reset();
-      tally.registered(tally.node(), schedule.intervalNanos());
+      tracker.registered(tracker.node(), schedule.intervalNanos());
     }
-    tally.acknowledged(tally.node(), roundTripNanos);
+    tracker.acknowledged(tracker.node(), roundTripNanos);
     if (waiting.wasDurableReport() && durableReports.isPending()) {
       onSilenceConfirmed(nowNanos);
       return;
@@ -399,10 +399,10 @@ final class TcpProtocol extends ClientProtocol {
     boolean timedOut = nowNanos - dueNanos >= 0;
     boolean refused = state == State.OPEN ? AccessErrorText.isRefusal(closeReason) : !timedOut;
     refusals = refused ? refusals + 1 : 0;
-    durableReports.unreachable(refusals >= tally.size());
+    durableReports.unreachable(refusals >= tracker.size());
     unanswered(nowNanos);
     attempts++;
-    tally.unreachable(tally.node(), attempts, closeReason.isEmpty() ? why : closeReason);
+    tracker.unreachable(tracker.node(), attempts, closeReason.isEmpty() ? why : closeReason);
     moveOn(nowNanos);
   }
 
@@ -412,16 +412,16 @@ final class TcpProtocol extends ClientProtocol {
   }
 
   private void moveOn(long nowNanos) {
-    // A statement has time for few attempts, so it visits every node before it returns to one.
+    // A durable report has time for few attempts, so it visits every node before it returns to one.
     boolean hurries = durableReports.isPending();
-    tally.unregistered();
-    int next = hurries ? tally.after(tally.node()) : tally.next();
+    tracker.unregistered();
+    int next = hurries ? tracker.after(tracker.node()) : tracker.next();
     if (timeout.retriesQuickly(attempts)) {
       backoff.reset();
       // The target of an earlier redirect may be long gone, so it gets only one of these attempts.
       next = attempts > 2 ? 0 : next;
     }
-    tally.redirect(next);
+    tracker.redirect(next);
     state = State.PAUSING;
     long capNanos = hurries ? 0 : Math.min(schedule.intervalNanos(), PAUSE_NANOS_MAX);
     dueNanos = nowNanos + backoff.nextNanos(retryAfterNanos, capNanos);
@@ -449,10 +449,10 @@ final class TcpProtocol extends ClientProtocol {
 
   private void onWakeOpen(long nowNanos) {
     // Give up sooner if the connection never got an ack, or the next beat is a long way off.
-    boolean hasty = !tally.isRegistered() || pace.isBackground();
+    boolean hasty = !tracker.isRegistered() || pace.isBackground();
     boolean late = waiting.isLate(ackTimeoutNanos(), nowNanos);
     if (late) {
-      tally.silent();
+      tracker.silent();
     }
     if ((late && hasty) || nowNanos - brokenNanos(nowNanos + 1) >= 0) {
       refusals = 0;
@@ -496,7 +496,7 @@ final class TcpProtocol extends ClientProtocol {
       return timeout.durableReportNanos();
     }
     long usualNanos = Math.min(schedule.intervalNanos() / 2, ACK_TIMEOUT_NANOS_MAX);
-    return timeout.answerNanos(tally.isRegistered() ? usualNanos : ACK_TIMEOUT_NANOS_MAX);
+    return timeout.answerNanos(tracker.isRegistered() ? usualNanos : ACK_TIMEOUT_NANOS_MAX);
   }
 
   @Override

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A client that gets no acks keeps beating, and registers again only when a node asks. Otherwise
  * a slow node would get the registrations of all its clients on top of their beats. A client
  * retries an unacknowledged beat on the next node with the same counter, so the cluster counts it
- * once. It repeats a statement in the same way, at one node after another.
+ * once. It repeats a durable report in the same way, at one node after another.
  */
 final class UdpProtocol extends ClientProtocol {
   private static final long NEVER = Long.MAX_VALUE / 4;
@@ -63,7 +63,7 @@ final class UdpProtocol extends ClientProtocol {
   private long ackDueNanos;
   private long answeredNanos;
 
-  // A bit mask of the recent datagrams that carry the pending statement.
+  // A bit mask of the recent datagrams that carry the pending durable report.
   private int carriers;
   // True from the announcement of a silence, or a failure, until the first beat after it.
   private boolean resting;
@@ -82,7 +82,7 @@ final class UdpProtocol extends ClientProtocol {
     super(options, listener, random);
     this.out = out;
     this.tickets = new TicketSender(out);
-    this.registration = new UdpRegistration(options, tally, schedule, random, out);
+    this.registration = new UdpRegistration(options, tracker, schedule, random, out);
     this.foregroundNanos = options.intervalNanos();
     this.inBackground = options.usage().mode() == ClientTraits.Mode.BACKGROUND;
   }
@@ -106,7 +106,7 @@ final class UdpProtocol extends ClientProtocol {
   @Override
   void sendResultsIfDue(long nowNanos) {
     if (session != 0 && !resting && durableReports.permitsResults() && results.isDue(nowNanos)) {
-      sendResults(tally.node());
+      sendResults(tracker.node());
     }
   }
 
@@ -116,7 +116,7 @@ final class UdpProtocol extends ClientProtocol {
 
   /** Returns the index of the current node. */
   int node() {
-    return tally.node();
+    return tracker.node();
   }
 
   /** Registers again at this node, as after a network outage. */
@@ -124,8 +124,8 @@ final class UdpProtocol extends ClientProtocol {
     if (!isClosing() && session != 0) {
       carriers = 0;
       beatsWithoutContact = 0;
-      tally.unregistered();
-      tally.redirect(node);
+      tracker.unregistered();
+      tracker.redirect(node);
       registration.start(nowNanos);
     }
   }
@@ -133,7 +133,7 @@ final class UdpProtocol extends ClientProtocol {
   /** Handles a datagram from the node with this index, which is -1 for an unknown address. */
   void onDatagram(int node, byte[] data, int length, long nowNanos) {
     if (isKeyRejected(data, length, nowNanos)) {
-      rejoin(tally.node(), nowNanos);
+      rejoin(tracker.node(), nowNanos);
     }
     tickets.onDatagram(data, length);
     if (isDone() || length < BeatCodec.ACK_BYTES) {
@@ -169,7 +169,7 @@ final class UdpProtocol extends ClientProtocol {
   void onSessionResponse(String json, long nowNanos) {
     RegistrationMessage.Welcome welcome = registration.onSessionResponse(json, nowNanos);
     if (welcome != null && !isDone()) {
-      onWelcome(tally.node(), welcome, nowNanos);
+      onWelcome(tracker.node(), welcome, nowNanos);
     }
   }
 
@@ -196,16 +196,16 @@ final class UdpProtocol extends ClientProtocol {
       onDurableReport(nowNanos);
       return;
     }
-    boolean first = !tally.isRegistered();
+    boolean first = !tracker.isRegistered();
     schedule.interval(welcome.intervalMillis() * MILLI, nowNanos);
     if (welcome.firstBeatMillis() >= 0) {
       schedule.start(nowNanos + 1 + welcome.firstBeatMillis() * MILLI);
     } else if (first) {
       schedule.startAtRandom(random, nowNanos);
     }
-    tally.registered(from, schedule.intervalNanos());
+    tracker.registered(from, schedule.intervalNanos());
     if (durableReports.isPending()) {
-      // The old session may have dropped the statement, and a registration ends a silence.
+      // The old session may have dropped the durable report, and a registration ends a silence.
       onDurableReport(nowNanos);
     }
   }
@@ -232,27 +232,27 @@ final class UdpProtocol extends ClientProtocol {
       }
       return;
     }
-    int from = node >= 0 ? node : latest && pending ? pendingNode : tally.node();
+    int from = node >= 0 ? node : latest && pending ? pendingNode : tracker.node();
     // The ack may be for the retry. Use the shorter sample to avoid inflating the timeout.
     boolean again = latest && repeated && from == pendingNode;
     if (!isDurable) {
       roundTrip.took(nowNanos - (again ? repeatedNanos : sentNanos[slot]));
     }
     pending = pending && sentCounter[slot] != asked;
-    if (pending && !repeated && from == tally.node()) {
+    if (pending && !repeated && from == tracker.node()) {
       hasWaitedTwice = false;
       ackDueNanos = sentNanos[asked & (SENT - 1)] + ackTimeoutNanos();
     }
     tickets.onAck(from);
-    tally.acknowledged(from, nowNanos - sentNanos[slot]);
+    tracker.acknowledged(from, nowNanos - sentNanos[slot]);
     follow(ack, nowNanos);
     if (beatsWithoutContact > UNANSWERED_BEATS_MAX) {
-      rejoin(tally.node(), nowNanos);
+      rejoin(tracker.node(), nowNanos);
     } else if (beatsWithoutContact > 0) {
       beatsWithoutContact = 0;
-      tally.resumed(from, schedule.intervalNanos());
+      tracker.resumed(from, schedule.intervalNanos());
     }
-    if (ack.notOwner() && latest && from == tally.node()) {
+    if (ack.notOwner() && latest && from == tracker.node()) {
       askForOwner(nowNanos);
     }
     if (isDurable && !ack.registerAgain()) {
@@ -268,7 +268,8 @@ final class UdpProtocol extends ClientProtocol {
 
   private void askForOwner(long nowNanos) {
     boolean isPlainBeat = !durableReports.isPending() && !resting;
-    int next = isPlainBeat ? search.next(tally.node(), tally.size(), nowNanos) : OwnerSearch.NONE;
+    int next =
+        isPlainBeat ? search.next(tracker.node(), tracker.size(), nowNanos) : OwnerSearch.NONE;
     if (next != OwnerSearch.NONE) {
       if (!out.isKnown(next)) {
         out.refresh(next);
@@ -286,7 +287,7 @@ final class UdpProtocol extends ClientProtocol {
       askForOwner(nowNanos);
     } else if (ack.isPlain()) {
       tickets.onAck(node);
-      tally.redirect(node);
+      tracker.redirect(node);
     }
   }
 
@@ -322,7 +323,7 @@ final class UdpProtocol extends ClientProtocol {
     } else if (session != 0) {
       send(nowNanos);
     } else if (!registration.isProven()) {
-      durableReports.fail(tally.problem(), nowNanos);
+      durableReports.fail(tracker.problem(), nowNanos);
     }
   }
 
@@ -346,10 +347,10 @@ final class UdpProtocol extends ClientProtocol {
       registration.renewKey(nowNanos);
     }
     if (ack.goElsewhere()) {
-      tally.redirect(tally.after(tally.node()));
+      tracker.redirect(tracker.after(tracker.node()));
     }
     if (ack.registerAgain()) {
-      rejoin(tally.node(), nowNanos);
+      rejoin(tracker.node(), nowNanos);
     }
   }
 
@@ -375,12 +376,12 @@ final class UdpProtocol extends ClientProtocol {
     if (durableReports.isIdle() || (repeated && !durableReports.isPending())) {
       return;
     }
-    int next = tally.after(repeated ? pendingNode : tally.node());
+    int next = tracker.after(repeated ? pendingNode : tracker.node());
     if (!repeated && !isClosing()) {
-      tally.silent();
+      tracker.silent();
       // After slow acks the timeout may span two beats. Then both have been missed.
-      if (tally.unanswered() >= 2 || hasWaitedTwice) {
-        tally.redirect(next);
+      if (tracker.unanswered() >= 2 || hasWaitedTwice) {
+        tracker.redirect(next);
       }
     }
     out.refresh(next);
@@ -412,15 +413,15 @@ final class UdpProtocol extends ClientProtocol {
     }
     if (isLost(nowNanos) && !registration.isRunning()) {
       beatsWithoutContact++;
-      tally.unregistered();
+      tracker.unregistered();
     }
 
     if (!durableReports.isFailure()) {
-      tally.beat();
+      tracker.beat();
     }
     beatsSinceWelcome++;
     if (isFailureOfChecks()) {
-      sendResults(tally.node());
+      sendResults(tracker.node());
     }
     send(nowNanos);
     results.onBeat();
@@ -429,7 +430,7 @@ final class UdpProtocol extends ClientProtocol {
 
   private void send(long nowNanos) {
     remember(nowNanos);
-    // A registration that is under way would undo the statement, so repeat it afterwards.
+    // A registration that is under way would undo the durable report, so repeat it afterwards.
     boolean registers = registration.isRunning() || registration.isProven();
     if (durableReports.isPending() && !(registers && isUndoneByRegistration())) {
       carriers |= 1 << (counter & (SENT - 1));
@@ -437,7 +438,7 @@ final class UdpProtocol extends ClientProtocol {
     boolean waits = pending && !repeated;
     hasWaitedTwice = waits;
     repeated = false;
-    pendingNode = tally.node();
+    pendingNode = tracker.node();
     pending = waits || asksForAnswer();
     if (!asksForAnswer()) {
       tickets.send(pendingNode, BeatCodec.quietBeat(key, session, counter));
@@ -454,7 +455,7 @@ final class UdpProtocol extends ClientProtocol {
     }
   }
 
-  /** Encodes the latest datagram: the pending statement or a beat. */
+  /** Encodes the latest datagram: the pending durable report or a beat. */
   private byte[] latest() {
     if (durableReports.is(Kind.GOODBYE)) {
       return BeatCodec.goodbye(key, session, counter);
@@ -473,9 +474,9 @@ final class UdpProtocol extends ClientProtocol {
   /** While an answer is missing, each beat asks for one. */
   private boolean asksForAnswer() {
     return (counter - 1) % options.answerEvery() == 0
-        || tally.unanswered() > 0
+        || tracker.unanswered() > 0
         || durableReports.isPending()
-        || !tally.isRegistered();
+        || !tracker.isRegistered();
   }
 
   private void remember(long nowNanos) {

@@ -37,7 +37,7 @@ final class UdpRegistration {
   private static final long RENEWAL_NANOS_MAX = 60_000_000_000L;
 
   private final ProtocolOptions options;
-  private final ConnectionStatusTracker tally;
+  private final ConnectionStatusTracker tracker;
   private final RandomGenerator random;
   private final DrivenClient.Network out;
   private final Backoff backoff;
@@ -67,12 +67,12 @@ final class UdpRegistration {
 
   UdpRegistration(
       ProtocolOptions options,
-      ConnectionStatusTracker tally,
+      ConnectionStatusTracker tracker,
       BeatSchedule schedule,
       RandomGenerator random,
       DrivenClient.Network out) {
     this.options = options;
-    this.tally = tally;
+    this.tracker = tracker;
     this.random = random;
     this.out = out;
     this.schedule = schedule;
@@ -134,7 +134,7 @@ final class UdpRegistration {
     proven = false;
     there = false;
     hello = newHello();
-    node = tally.node();
+    node = tracker.node();
     attempts = 0;
   }
 
@@ -191,9 +191,9 @@ final class UdpRegistration {
     boolean isUnknown = reason.contains(Refused.NOT_REACHED);
     requests.onFailure(isUnknown, retryNanos, schedule.intervalNanos(), nowNanos);
     if (retryNanos > 0) {
-      tally.refused(tally.node(), reason, retryNanos);
+      tracker.refused(tracker.node(), reason, retryNanos);
     } else {
-      tally.unreachable(tally.node(), 1, reason);
+      tracker.unreachable(tracker.node(), 1, reason);
     }
   }
 
@@ -227,12 +227,12 @@ final class UdpRegistration {
       if (proven) {
         backoff.onUnknownResult();
       }
-      tally.unreachable(node, attempts, out.isKnown(node) ? "no answer" : "unknown host");
+      tracker.unreachable(node, attempts, out.isKnown(node) ? "no answer" : "unknown host");
       // Stay with a node that sent a challenge, because it is alive. Behind a NAT, its cookie may
       // not match the address that other nodes see.
-      node = there ? node : tally.after(node);
+      node = there ? node : tracker.after(node);
       there = false;
-      if (attempts % tally.size() == 0) {
+      if (attempts % tracker.size() == 0) {
         pause(backoff.nextNanos(0, schedule.intervalNanos()), nowNanos);
         return;
       }
@@ -271,7 +271,7 @@ final class UdpRegistration {
       // This may be forged, so keep the key, ignore the delay and go on with the next node.
       requests.plan(nowNanos);
       if (!pausing) {
-        node = tally.after(node);
+        node = tracker.after(node);
         pause(backoff.nextNanos(0, schedule.intervalNanos()), nowNanos);
       }
     } else if (answer instanceof Refused refused && !pausing) {
@@ -282,8 +282,8 @@ final class UdpRegistration {
       long retryNanos =
           Math.min(refused.retryAfterMillis() * 1_000_000L, ProtocolOptions.RETRY_AFTER_NANOS_MAX);
       String reason = isTokenRequired(refused) ? "unauthorized: token required" : refused.reason();
-      tally.refused(answerer, reason, retryNanos);
-      node = tally.after(node);
+      tracker.refused(answerer, reason, retryNanos);
+      node = tracker.after(node);
       pause(backoff.nextNanos(retryNanos, schedule.intervalNanos()), nowNanos);
     }
   }
@@ -293,8 +293,8 @@ final class UdpRegistration {
     boolean isTooLong = durableReports.silenceMillis() > quietMillisMax;
     if (isTooLong) {
       String limit = DurationText.exact(quietMillisMax * 1_000_000L);
-      tally.refused(tally.node(), "quiet is above silence-max of " + limit, 0);
-      durableReports.fail(tally.problem(), nowNanos);
+      tracker.refused(tracker.node(), "quiet is above silence-max of " + limit, 0);
+      durableReports.fail(tracker.problem(), nowNanos);
     }
     return isTooLong;
   }

@@ -9,7 +9,7 @@ final class UnacknowledgedBeats {
   private final ArrayDeque<Long> sentNanos = new ArrayDeque<>();
   // The number of beats already reported as late.
   private int told;
-  // Acks remaining until the statement is acknowledged; 0 if none is pending.
+  // Acks remaining until the durable report is acknowledged; 0 if none is pending.
   private int acksToDurableReport;
 
   /** Resets the state for a new connection. */
@@ -32,7 +32,7 @@ final class UnacknowledgedBeats {
     sentNanos.add(nowNanos);
   }
 
-  /** Marks the next line as the statement, unless an earlier line has the mark. */
+  /** Marks the next line as the durable report, unless an earlier line has the mark. */
   void markDurableReport() {
     acksToDurableReport = acksToDurableReport > 0 ? acksToDurableReport : sentNanos.size() + 1;
   }
@@ -51,7 +51,7 @@ final class UnacknowledgedBeats {
     return nowNanos - sent;
   }
 
-  /** True if the latest ack was for the statement. Call once per ack. */
+  /** True if the latest ack was for the durable report. Call once per ack. */
   boolean wasDurableReport() {
     return acksToDurableReport > 0 && --acksToDurableReport == 0;
   }

@@ -78,7 +78,7 @@ class ProtectedSessionTest implements DrivenClient.Network {
   }
 
   @Test
-  void shouldAskAgainSoonIfTheOwnerMayHaveListedIt() {
+  void shouldAskAgainSoonIfTheOwnerMayHaveRegisteredIt() {
     for (int i = 0; i < 30; i++) {
       long before = now;
       String reason = i == 0 ? "owner not reached" : "busy";

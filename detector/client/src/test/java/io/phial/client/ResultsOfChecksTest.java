@@ -43,7 +43,7 @@ class ResultsOfChecksTest {
   private final Recorder recorder = new Recorder();
   private long now = Long.MAX_VALUE - 3 * SECOND;
   private HealthCheckState health = HealthCheckState.starting(Duration.ofSeconds(1), 4);
-  private ClientProtocol beater;
+  private ClientProtocol clientProtocol;
   private boolean isLosing;
 
   private void start(Protocol protocol) {
@@ -51,14 +51,14 @@ class ResultsOfChecksTest {
     Transport transport = protocol == Protocol.UDP ? Transport.UDP : Transport.TCP;
     ProtocolOptions options = TestOptions.of("a", nodes, transport, SECOND, 5);
     var random = new SplittableRandom(1);
-    beater =
+    clientProtocol =
         switch (protocol) {
           case UDP -> new UdpProtocol(options, recorder, random, this::onDatagram);
           case TCP -> new TcpProtocol(options, recorder, random, new Connection());
           case HTTP -> new HttpProtocol(options, recorder, random, this::onRequest);
         };
-    beater.onHealth(health, now);
-    beater.start(now);
+    clientProtocol.onHealth(health, now);
+    clientProtocol.start(now);
     checks("xxxxx...");
     assertThat(drain()).as("a slow start is no failure").containsOnly("beat");
     recorder.drain();
@@ -86,13 +86,13 @@ class ResultsOfChecksTest {
       }
     }
     byte[] sent = answer;
-    answers.add(() -> ((UdpProtocol) beater).onDatagram(node, sent, sent.length, now));
+    answers.add(() -> ((UdpProtocol) clientProtocol).onDatagram(node, sent, sent.length, now));
   }
 
   private final class Connection implements TcpActions {
     @Override
     public void connect(int node) {
-      answers.add(() -> ((TcpProtocol) beater).onConnected(now));
+      answers.add(() -> ((TcpProtocol) clientProtocol).onConnected(now));
     }
 
     @Override
@@ -106,7 +106,7 @@ class ResultsOfChecksTest {
       got.add(
           isBeat ? "beat" : line.startsWith("DOWN") ? "repeat" : line.replace("GONE", "failure"));
       byte[] answer = TcpLineEncoder.of(isBeat ? "ACK" : "OK");
-      answers.add(() -> ((TcpProtocol) beater).onBytes(answer, answer.length, now));
+      answers.add(() -> ((TcpProtocol) clientProtocol).onBytes(answer, answer.length, now));
     }
 
     @Override
@@ -132,7 +132,8 @@ class ResultsOfChecksTest {
     } else {
       got.add("beat");
     }
-    answers.add(() -> ((HttpProtocol) beater).onAnswer(new HttpProtocol.Answer(200, "", 0), now));
+    answers.add(
+        () -> ((HttpProtocol) clientProtocol).onAnswer(new HttpProtocol.Answer(200, "", 0), now));
   }
 
   /** Plays one check a second. A dot passes, and an x fails. */
@@ -145,14 +146,14 @@ class ResultsOfChecksTest {
 
   private void check(boolean passes) {
     health = health.after(passes ? "" : "503");
-    beater.onHealth(health, now);
+    clientProtocol.onHealth(health, now);
   }
 
   /** Wakes the client only when it asks for that. */
   private void pass(long nanos) {
     for (long end = now + nanos; now - end < 0; now += 10 * MILLI) {
-      if (now - beater.wakeAtNanos() >= 0) {
-        beater.onWake(now);
+      if (now - clientProtocol.wakeAtNanos() >= 0) {
+        clientProtocol.onWake(now);
       }
       while (!answers.isEmpty()) {
         answers.remove().run();
@@ -182,7 +183,7 @@ class ResultsOfChecksTest {
     assertThat(drain()).filteredOn(line -> !line.equals("beat")).containsExactly("results 0");
 
     assertThat(recorder.drain()).allMatch(call -> call.startsWith("acknowledged 1 "));
-    assertThat(beater.status().acknowledged()).isEqualTo(beater.status().beats());
+    assertThat(clientProtocol.status().acknowledged()).isEqualTo(clientProtocol.status().beats());
     assertThat(counters).isEqualTo(IntStream.rangeClosed(1, counters.size()).boxed().toList());
   }
 
@@ -208,7 +209,7 @@ class ResultsOfChecksTest {
     for (int waited = 10; waited < 14; waited++) {
       assertThat(health.isFailed()).isFalse();
       health = health.after("503").failingFor(waited);
-      beater.onHealth(health, now);
+      clientProtocol.onHealth(health, now);
       pass(SECOND);
     }
 
@@ -250,7 +251,7 @@ class ResultsOfChecksTest {
     drain();
 
     now += 9 * SECOND;
-    beater.onWake(now);
+    clientProtocol.onWake(now);
     checks(".");
     assertThat(drain()).startsWith("repeat", "beat").doesNotContain(FAILURE);
   }

@@ -503,7 +503,7 @@ class TcpProtocolTest {
 
   @ParameterizedTest
   @EnumSource(Kind.class)
-  void shouldGiveUpAStatementAfterTenSeconds(Kind kind) {
+  void shouldGiveUpADurableReportAfterTenSeconds(Kind kind) {
     connected();
     long begun = now;
     DurableReport durableReport = state(kind);

@@ -93,7 +93,7 @@ class ToldIntervalTest {
   }
 
   @Test
-  void shouldSpreadACrowdThatIsToldTogether() {
+  void shouldSpreadClientsThatAreToldTogether() {
     int[] beatsInTenth = new int[10];
     for (int client = 0; client < 2_000; client++) {
       connected(DECLARED, client);

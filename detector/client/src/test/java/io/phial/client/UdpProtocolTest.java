@@ -430,7 +430,7 @@ class UdpProtocolTest {
   }
 
   @Test
-  void shouldSpreadACrowdThatIsToldAnotherIntervalTogether() {
+  void shouldSpreadClientsThatAreToldAnotherIntervalTogether() {
     int[] beatsInTenth = new int[10];
     for (int client = 0; client < 10_000; client++) {
       outbox.sent.clear();

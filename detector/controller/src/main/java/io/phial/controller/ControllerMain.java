@@ -114,7 +114,7 @@ public final class ControllerMain {
         nodes.beat(machine, isFailing ? Reconciler.line(trouble) : "");
         beatAtNanos = nowNanos;
       } else if (!hasWorked && !trouble.isEmpty()) {
-        // Its patience runs only while it reaches the nodes, so it must find out whether it does.
+        // Its timeout runs only while it reaches the nodes, so it must find out whether it does.
         nodes.deadPods();
       }
     } catch (IOException e) {

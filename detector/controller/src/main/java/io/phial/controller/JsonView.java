@@ -7,7 +7,10 @@ import java.util.TreeMap;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Part of an object or an answer. Paths are JSON pointers, and what is missing is empty. */
+/**
+ * A view of part of a Kubernetes object or an API response. Paths are JSON pointers, and what is
+ * missing is empty.
+ */
 record JsonView(JsonNode node) {
   private static final JsonMapper MAPPER = new JsonMapper();
 

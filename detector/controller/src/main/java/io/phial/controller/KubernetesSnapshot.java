@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What Kubernetes has at one moment. It includes Jobs and their pods that were deleted a moment
+ * The Kubernetes objects at one moment. It includes Jobs and their pods that were deleted a moment
  * ago, so that no result is lost.
  *
  * @param pods by their owner's key

@@ -67,12 +67,15 @@ final class Reconciler {
    */
   private static final long LINGER_MILLIS = 45_000;
 
-  /** What was reported of a job. Events up to the position {@code floor} came before our time. */
+  /**
+   * What was reported of a job. Events up to the position {@code floor} happened before the job was
+   * watched.
+   */
   private record Reported(long floor, Set<String> events) {}
 
   private record Refusal(String reason, long atMillis) {}
 
-  /** The requests about a namespace have failed since then, and the next waits until a time. */
+  /** Since when the requests about a namespace have failed, and when the next may be sent. */
   private record NamespaceBackoff(String reason, long sinceMillis, long untilMillis) {}
 
   private interface Call {
@@ -87,7 +90,7 @@ final class Reconciler {
   private final Map<String, Refusal> refusals = new HashMap<>();
   private final Map<String, Long> unwantedSinceMillis = new HashMap<>();
   private Set<String> expectedByOthers = Set.of();
-  private final Map<String, NamespaceBackoff> setbacks = new HashMap<>();
+  private final Map<String, NamespaceBackoff> backoffs = new HashMap<>();
 
   /** The groups that warn of unwatched workloads. */
   private final Set<String> complaints = new HashSet<>();
@@ -127,7 +130,7 @@ final class Reconciler {
     services.retain(
         cluster.workloads().stream().map(one -> one.name().key()).collect(Collectors.toSet()));
     refusals.values().removeIf(refusal -> nowMillis - refusal.atMillis > 2 * LIST_MILLIS);
-    setbacks.values().removeIf(setback -> nowMillis - setback.untilMillis > PAUSE_MILLIS_MAX);
+    backoffs.values().removeIf(backoff -> nowMillis - backoff.untilMillis > PAUSE_MILLIS_MAX);
     complaints.removeIf(id -> !id.equals(UNREPORTED) && !namespaces.contains(ClientIds.tenant(id)));
     requests = new Quota();
     hasLostNodes = false;
@@ -213,12 +216,12 @@ final class Reconciler {
             reasons.put(ClientIds.tenant(id), refusal.reason);
           }
         });
-    setbacks.forEach(
-        (namespace, setback) -> {
+    backoffs.forEach(
+        (namespace, backoff) -> {
           // A failure that was not repeated just now may be over.
           boolean isCurrent = requests.of(namespace) > 0 || stored.containsKey(UNREPORTED);
-          if (isCurrent && nowMillis - setback.sinceMillis > PAUSE_MILLIS_MAX) {
-            reasons.put(namespace, setback.reason);
+          if (isCurrent && nowMillis - backoff.sinceMillis > PAUSE_MILLIS_MAX) {
+            reasons.put(namespace, backoff.reason);
           }
         });
     complaints.remove(UNREPORTED);
@@ -304,10 +307,10 @@ final class Reconciler {
   private void attempt(String id, long nowMillis, Call call) throws IOException {
     String namespace = ClientIds.tenant(id);
     Refusal refusal = refusals.get(id);
-    NamespaceBackoff setback = setbacks.get(namespace);
+    NamespaceBackoff backoff = backoffs.get(namespace);
     long before = requests.of(namespace);
     if ((refusal != null && nowMillis - refusal.atMillis <= LIST_MILLIS)
-        || (setback != null && nowMillis <= setback.untilMillis)
+        || (backoff != null && nowMillis <= backoff.untilMillis)
         || before >= REQUESTS_PER_NAMESPACE_MAX) {
       return;
     }
@@ -317,9 +320,9 @@ final class Reconciler {
     } catch (PhialApi.RefusedException | RuntimeException e) {
       refusals.put(id, new Refusal(String.valueOf(e.getMessage()), nowMillis));
     } catch (IOException e) {
-      long sinceMillis = setback == null ? nowMillis : setback.sinceMillis;
+      long sinceMillis = backoff == null ? nowMillis : backoff.sinceMillis;
       long untilMillis = nowMillis + Math.min(PAUSE_MILLIS_MAX, nowMillis - sinceMillis);
-      setbacks.put(
+      backoffs.put(
           namespace,
           new NamespaceBackoff(String.valueOf(e.getMessage()), sinceMillis, untilMillis));
       boolean isSecond = hasLostNodes && e instanceof PhialApi.UnreachableException;
@@ -330,7 +333,7 @@ final class Reconciler {
       return;
     }
     if (requests.of(namespace) > before) {
-      setbacks.remove(namespace);
+      backoffs.remove(namespace);
     }
   }
 

@@ -56,7 +56,10 @@ final class ServiceRules {
       }
     }
 
-    /** Ends the fault once it is calm, or its pods are gone. Returns whether nothing is left. */
+    /**
+     * Ends the fault once it has stopped recurring, or its pods are gone. Returns whether nothing
+     * is left.
+     */
     boolean expire(Set<String> present, long nowMillis) {
       atMillis.removeIf(millis -> nowMillis - millis > AlertTable.OUTAGES_MILLIS);
       pods.retainAll(present);
@@ -67,7 +70,7 @@ final class ServiceRules {
     }
   }
 
-  /** The past of one group, above all the times at which its ready pods became unready. */
+  /** The outages of one group, above all the times at which its ready pods became unready. */
   private static final class OutageHistory {
     /** Those that took the group below its minimum. */
     final Repeats ofGroup = new Repeats();
@@ -82,20 +85,20 @@ final class ServiceRules {
 
     /** Continues the repeated outages that an earlier controller has reported. */
     static OutageHistory of(Map<String, String> stored, List<Pod> pods, long nowMillis) {
-      OutageHistory past = new OutageHistory();
+      OutageHistory history = new OutageHistory();
       String fault = stored.getOrDefault("fault", "");
       List<String> words = List.of(fault.split("[ :;]", -1));
       for (Pod pod : fault.startsWith(AlertTable.AGAIN) ? pods : List.<Pod>of()) {
         if (words.contains(pod.name())) {
           Repeats repeats =
               stored.containsKey("critical")
-                  ? past.ofGroup
-                  : past.byPod.computeIfAbsent(pod.name(), first -> new Repeats());
+                  ? history.ofGroup
+                  : history.byPod.computeIfAbsent(pod.name(), first -> new Repeats());
           repeats.add(pod, false, nowMillis);
           repeats.fault = fault;
         }
       }
-      return past;
+      return history;
     }
 
     /** Takes the pods that nobody is deleting, and returns the fault or nothing. */
@@ -123,7 +126,7 @@ final class ServiceRules {
   }
 
   /**
-   * The pods of one workload.
+   * A summary of the pods of one workload.
    *
    * @param replicas how many it should have
    * @param pods those that it has and needs
@@ -136,7 +139,7 @@ final class ServiceRules {
       int replicas, List<Pod> pods, List<Pod> own, String machine, String crash, String late) {}
 
   /** By the key of a group's first workload. */
-  private final Map<String, OutageHistory> pasts = new HashMap<>();
+  private final Map<String, OutageHistory> histories = new HashMap<>();
 
   /** Since when each ready pod has been DEAD. */
   private Map<List<String>, Long> deadSinceMillis = Map.of();
@@ -177,38 +180,38 @@ final class ServiceRules {
     List<Pod> all = new ArrayList<>();
     List<Pod> own = new ArrayList<>();
     for (Service service : services) {
-      PodSummary census = count(service, cluster, stored.getOrDefault("machine", ""), nowMillis);
-      all.addAll(census.pods);
-      own.addAll(census.own);
-      wanted += census.replicas;
+      PodSummary summary = count(service, cluster, stored.getOrDefault("machine", ""), nowMillis);
+      all.addAll(summary.pods);
+      own.addAll(summary.own);
+      wanted += summary.replicas;
       String given = service.name().annotations().values().get("min");
       isGiven |= given != null;
       min +=
-          given != null ? Integer.parseInt(given) : Math.max(1, census.replicas - service.spare());
+          given != null ? Integer.parseInt(given) : Math.max(1, summary.replicas - service.spare());
       fullMin += Math.max(1, service.replicas() - service.spare());
-      failing += failing(service, census, nowMillis);
-      coming += coming(service, census, cluster, nowMillis);
-      String late = (cluster.isSettled() || stored.containsKey("fault")) ? census.late : "";
+      failing += failing(service, summary, nowMillis);
+      coming += coming(service, summary, cluster, nowMillis);
+      String late = (cluster.isSettled() || stored.containsKey("fault")) ? summary.late : "";
       isLate |= !late.isEmpty();
-      machineBefore = census.late.isEmpty() ? machineBefore : "";
-      fault = first(fault, first(census.crash, late));
-      fault = first(fault, stored.containsKey("fault") ? furtherCrash(census, nowMillis) : "");
-      machine = first(machine, census.machine);
+      machineBefore = summary.late.isEmpty() ? machineBefore : "";
+      fault = first(fault, first(summary.crash, late));
+      fault = first(fault, stored.containsKey("fault") ? furtherCrash(summary, nowMillis) : "");
+      machine = first(machine, summary.machine);
     }
     int ready = ready(all);
-    OutageHistory past =
-        pasts.computeIfAbsent(
+    OutageHistory history =
+        histories.computeIfAbsent(
             services.get(0).name().key(), key -> OutageHistory.of(stored, own, nowMillis));
     if (!isGiven) {
       // The minimum follows a scale-up only as pods arrive. One that never does is a fault.
-      int before = Math.max(past.reachedMin, Integer.parseInt(stored.getOrDefault("min", "1")));
+      int before = Math.max(history.reachedMin, Integer.parseInt(stored.getOrDefault("min", "1")));
       // A workload that has never had its pods gets no such allowance, once they are late.
-      past.isNew = (past.isNew || stored.isEmpty()) && ready < fullMin;
-      past.reachedMin =
-          (past.isNew && isLate) ? fullMin : Math.min(fullMin, Math.max(before, ready));
-      min = Math.min(min, past.reachedMin);
+      history.isNew = (history.isNew || stored.isEmpty()) && ready < fullMin;
+      history.reachedMin =
+          (history.isNew && isLate) ? fullMin : Math.min(fullMin, Math.max(before, ready));
+      min = Math.min(min, history.reachedMin);
     }
-    fault = first(notEjected(own, nowMillis), first(fault, past.update(own, min, nowMillis)));
+    fault = first(notEjected(own, nowMillis), first(fault, history.update(own, min, nowMillis)));
     // The machine stays the cause while other pods take the places of those that it ran.
     machine = first(machine, (ready < wanted && fault.isEmpty()) ? machineBefore : "");
     // A sidecar's check may pass in a pod that gets no traffic.
@@ -225,7 +228,7 @@ final class ServiceRules {
     options.put("live", (hasSidecars && !isDown) ? "" : Long.toString(working));
     options.put("fault", Reconciler.line(fault));
     options.put("failing", (fault.isEmpty() || failing == 0) ? "" : Long.toString(failing));
-    options.put("critical", (isDown || !past.ofGroup.fault.isEmpty()) ? "true" : "");
+    options.put("critical", (isDown || !history.ofGroup.fault.isEmpty()) ? "true" : "");
     options.put("machine", machine);
     options.put(
         "ready", first(readyForEjection(all, namesakes, cluster), hasSidecars ? "" + ready : ""));
@@ -235,8 +238,8 @@ final class ServiceRules {
     return options;
   }
 
-  private static long failing(Service service, PodSummary census, long nowMillis) {
-    return census.own.stream()
+  private static long failing(Service service, PodSummary summary, long nowMillis) {
+    return summary.own.stream()
         .filter(
             pod -> isLate(pod, service, nowMillis) || crash(List.of(pod), nowMillis).isPresent())
         .count();
@@ -246,19 +249,19 @@ final class ServiceRules {
    * Counts the pods that are starting in time, or that will when their predecessors have stopped.
    */
   private static long coming(
-      Service service, PodSummary census, KubernetesSnapshot cluster, long nowMillis) {
+      Service service, PodSummary summary, KubernetesSnapshot cluster, long nowMillis) {
     long starting =
-        census.own.stream()
+        summary.own.stream()
             .filter(pod -> !pod.isReady() && !isLate(pod, service, nowMillis))
             .count();
     long stopping =
         cluster.podsOf(service).stream().filter(pod -> pod.goneByMillis() > nowMillis).count();
-    return starting + Math.max(0, Math.min(census.replicas - census.pods.size(), stopping));
+    return starting + Math.max(0, Math.min(summary.replicas - summary.pods.size(), stopping));
   }
 
   /** A crash may be too early to open an alert, but its pod has not recovered either. */
-  private static String furtherCrash(PodSummary census, long nowMillis) {
-    return census.own.stream()
+  private static String furtherCrash(PodSummary summary, long nowMillis) {
+    return summary.own.stream()
         .filter(pod -> !pod.isReady())
         .flatMap(pod -> Stream.ofNullable(pod.crash()))
         .filter(crash -> nowMillis - crash.atMillis() < CRASH_MILLIS)
@@ -456,7 +459,7 @@ final class ServiceRules {
   /** Forgets the workloads that have none of these keys. */
   void retain(Set<String> keys) {
     shortSinceMillis.keySet().retainAll(keys);
-    pasts.keySet().retainAll(keys);
+    histories.keySet().retainAll(keys);
   }
 
   private static boolean isSwitchedOff(

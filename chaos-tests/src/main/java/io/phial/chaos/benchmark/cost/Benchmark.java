@@ -230,7 +230,7 @@ final class Benchmark {
           beats.run(WINDOW);
         }
       }
-      // The history and the records reach the disks and the store meanwhile.
+      // The history and the records reach the disks and Hazelcast meanwhile.
       Thread.sleep(SETTLE.toMillis());
       return (liveBytes(servers) - idleBytes) / clients;
     }

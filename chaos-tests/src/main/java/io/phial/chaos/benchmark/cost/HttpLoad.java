@@ -14,8 +14,8 @@ import java.time.Duration;
 import java.util.function.IntFunction;
 
 /**
- * Sends the beats of many clients in turn, as a proxy would: over kept connections to one port,
- * each with one request at a time. Not thread-safe.
+ * Sends the beats of many clients in turn, as a proxy would: over keep-alive connections to one
+ * port, each with one request at a time. Not thread-safe.
  */
 final class HttpLoad implements AutoCloseable {
   private final Selector selector = Selector.open();

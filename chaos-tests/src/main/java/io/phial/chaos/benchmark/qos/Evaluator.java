@@ -19,14 +19,14 @@ final class Evaluator {
       this.intervalNanos = intervalNanos;
     }
 
-    long deadlineNanos(DetectorStatistics tally) {
-      return Math.max(detector.lastNanos(), detector.deadlineNanos(tally.threshold));
+    long deadlineNanos(DetectorStatistics statistics) {
+      return Math.max(detector.lastNanos(), detector.deadlineNanos(statistics.threshold));
     }
   }
 
   private final String name;
   private final DetectorKind.Fleet fleet;
-  private final DetectorStatistics[] tallies;
+  private final DetectorStatistics[] byThreshold;
   private final Map<Integer, Client> clients = new HashMap<>();
   private long beats;
   private double nanos;
@@ -34,7 +34,7 @@ final class Evaluator {
   Evaluator(String name, DetectorKind.Fleet fleet, double... thresholds) {
     this.name = name;
     this.fleet = fleet;
-    this.tallies =
+    this.byThreshold =
         DoubleStream.of(thresholds)
             .mapToObj(DetectorStatistics::new)
             .toArray(DetectorStatistics[]::new);
@@ -59,17 +59,18 @@ final class Evaluator {
 
   private void score(Client client, Beat beat) {
     nanos += (double) (beat.arrivedNanos() - client.detector.lastNanos());
-    for (DetectorStatistics tally : tallies) {
-      long since = client.deadlineNanos(tally);
+    for (DetectorStatistics statistics : byThreshold) {
+      long since = client.deadlineNanos(statistics);
       if (since > beat.arrivedNanos()) {
         break; // higher thresholds are reached later still
       }
-      tally.mistake((double) (beat.arrivedNanos() - since));
+      statistics.mistake((double) (beat.arrivedNanos() - since));
     }
     learn(client, beat);
     beats++;
-    for (DetectorStatistics tally : tallies) {
-      tally.crash((double) (client.detector.deadlineNanos(tally.threshold) - beat.sentNanos()));
+    for (DetectorStatistics statistics : byThreshold) {
+      statistics.crash(
+          (double) (client.detector.deadlineNanos(statistics.threshold) - beat.sentNanos()));
     }
   }
 
@@ -83,6 +84,8 @@ final class Evaluator {
 
   /** Returns one score for each threshold. */
   List<Score> scores(String trace) {
-    return Stream.of(tallies).map(tally -> tally.score(trace, name, beats, nanos)).toList();
+    return Stream.of(byThreshold)
+        .map(statistics -> statistics.score(trace, name, beats, nanos))
+        .toList();
   }
 }

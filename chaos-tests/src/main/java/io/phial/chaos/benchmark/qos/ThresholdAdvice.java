@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Says in sentences what each threshold gives on a recorded trace. */
+/** Describes the effect of each threshold on a recorded trace. */
 final class ThresholdAdvice {
   private ThresholdAdvice() {}
 

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of each protocol on top of TCP, written from {@code docs/reference/protocol.md}. One
+ * The framing of each protocol on top of TCP, written from {@code docs/reference/protocol.md}. One
  * character stands for one byte.
  */
 enum ClientFraming {

@@ -15,9 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
-/**
- * Signs in to one node as the page does, follows its events, and asks what the page's views ask.
- */
+/** Signs in to one node as the web UI does, follows its events, and asks what its views ask. */
 final class DashboardReader implements AutoCloseable {
   private static final List<String> PATHS =
       List.of(

@@ -14,7 +14,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Asks real nodes about the past. All methods block.
+ * Asks real nodes for their availability and history. All methods block.
  *
  * @param originMillis when the run began, in Unix milliseconds
  */

@@ -29,7 +29,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Sends the operator's calls to real nodes, and reads what they have kept. */
+/** Sends the operator's calls to real nodes, and reads their durable state. */
 record HttpOperatorApi(NodeProcesses nodes, Backend backend) implements OperatorApi {
   @Override
   public void call(int node, Call call, Consumer<Answer> onAnswer) {
@@ -107,12 +107,12 @@ record HttpOperatorApi(NodeProcesses nodes, Backend backend) implements Operator
       database.open().await();
       SqliteDisk disk = new SqliteDisk(database, "checker");
       List<Row> rows = new ArrayList<>();
-      for (SequenceRange span : disk.load().await().held()) {
-        for (long first = span.first();
-            first <= span.last() && span.lane() == ReplicationLane.HISTORY;
+      for (SequenceRange range : disk.load().await().held()) {
+        for (long first = range.first();
+            first <= range.last() && range.lane() == ReplicationLane.HISTORY;
             first += RowBatch.ROWS_MAX) {
-          long last = Math.min(span.last(), first + RowBatch.ROWS_MAX - 1);
-          rows.addAll(disk.read(new SequenceRange(span.stream(), first, last)).await());
+          long last = Math.min(range.last(), first + RowBatch.ROWS_MAX - 1);
+          rows.addAll(disk.read(new SequenceRange(range.stream(), first, last)).await());
         }
       }
       return rows;

@@ -235,7 +235,7 @@ final class NodeProcesses {
         });
   }
 
-  /** Returns whether these nodes share all slots, reach each other and can use the store. */
+  /** Returns whether these nodes share all slots, reach each other and can use the view store. */
   boolean isWhole(List<Member> nodes) throws InterruptedException {
     Set<String> names = nodes.stream().map(Member::name).collect(Collectors.toSet());
     try {

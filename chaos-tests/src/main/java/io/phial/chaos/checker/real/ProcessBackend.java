@@ -78,7 +78,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
 
   private final NodeProcesses nodes;
   private final HttpOperatorApi api;
-  private final ProcessFaultInjector machines;
+  private final ProcessFaultInjector injector;
   private final History history;
   private final PrintWriter out;
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
@@ -102,7 +102,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
     this.nodes = nodes;
     this.token = nodes.token("clients");
     this.api = new HttpOperatorApi(nodes, this);
-    this.machines = new ProcessFaultInjector(nodes, this, history);
+    this.injector = new ProcessFaultInjector(nodes, this, history);
     this.history = history;
     this.out = out;
   }
@@ -253,9 +253,9 @@ final class ProcessBackend implements Backend, AutoCloseable {
           socket::close);
       return link;
     }
-    ClientFraming dialect = ClientFraming.valueOf(protocol.name());
+    ClientFraming framing = ClientFraming.valueOf(protocol.name());
     return new StreamLink(
-        dialect, sender, token, n -> connections.connect(ports.get(n)), onSentAway);
+        framing, sender, token, n -> connections.connect(ports.get(n)), onSentAway);
   }
 
   private static int indexOf(SocketAddress sender, List<SocketAddress> ports) {
@@ -298,7 +298,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
 
   @Override
   public Set<Integer> cutOffNodes() {
-    return machines.cutOffNodes();
+    return injector.cutOffNodes();
   }
 
   @Override
@@ -336,8 +336,8 @@ final class ProcessBackend implements Backend, AutoCloseable {
   }
 
   @Override
-  public FaultInjector machines() {
-    return machines;
+  public FaultInjector injector() {
+    return injector;
   }
 
   /** Adds the load, because on an overloaded machine the other nodes are not healthy either. */

@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Breaks real processes. Each step is a chore, so it runs in turn on the backend's main thread. */
+/** Breaks real processes. The steps run in turn on the backend's main thread. */
 final class ProcessFaultInjector implements FaultInjector {
   private final NodeProcesses nodes;
   private final ProcessBackend backend;

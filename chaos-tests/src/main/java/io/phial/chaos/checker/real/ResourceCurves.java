@@ -15,7 +15,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What the nodes of a soak hold after each round. The first node is never restarted. */
+/**
+ * The resources that the nodes of a soak use after each round. The first node is never restarted.
+ */
 final class ResourceCurves {
   /** With fewer, a quarter of the run has no median. */
   private static final int SAMPLES_MIN = 12;

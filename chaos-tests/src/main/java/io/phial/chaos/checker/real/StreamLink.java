@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A client's TCP connection. Over HTTP, each request has its own. */
 final class StreamLink implements ClientLink {
-  private final ClientFraming dialect;
+  private final ClientFraming framing;
   private final Sender sender;
   private final String token;
   private final IntFunction<Future<NetSocket>> connector;
@@ -25,12 +25,12 @@ final class StreamLink implements ClientLink {
   private @Nullable Connection connection;
 
   StreamLink(
-      ClientFraming dialect,
+      ClientFraming framing,
       Sender sender,
       String token,
       IntFunction<Future<NetSocket>> connector,
       IntConsumer onSentAway) {
-    this.dialect = dialect;
+    this.framing = framing;
     this.sender = sender;
     this.token = token;
     this.connector = connector;
@@ -39,9 +39,9 @@ final class StreamLink implements ClientLink {
 
   @Override
   public void send(int node, Message message, Consumer<Outcome> onOutcome) {
-    Exchange exchange = dialect.encode(sender, message, token);
+    Exchange exchange = framing.encode(sender, message, token);
     Connection old = connection;
-    if (old != null && old.node == node && old.isIdle() && dialect != ClientFraming.HTTP) {
+    if (old != null && old.node == node && old.isIdle() && framing != ClientFraming.HTTP) {
       old.exchange(exchange, onOutcome);
       return;
     }
@@ -49,7 +49,7 @@ final class StreamLink implements ClientLink {
     Connection fresh = new Connection(node);
     connection = fresh;
     fresh.open(
-        dialect.greeting(sender, message, token),
+        framing.greeting(sender, message, token),
         greeted -> {
           if (greeted == Outcome.ACKNOWLEDGED) {
             fresh.exchange(exchange, onOutcome);
@@ -133,7 +133,7 @@ final class StreamLink implements ClientLink {
       boolean wasIdle = isIdle();
       isClosed = true;
       answer(Outcome.UNANSWERED);
-      if (wasIdle && dialect != ClientFraming.HTTP) {
+      if (wasIdle && framing != ClientFraming.HTTP) {
         onSentAway.accept(node);
       }
     }

@@ -4,7 +4,7 @@ import java.util.Locale;
 import org.junit.platform.engine.TestTag;
 import org.junit.platform.launcher.TestIdentifier;
 
-/** The two groups of areas, in the order of the page. */
+/** The two groups of claims, in the order of the page. */
 enum ClaimGroup {
   /** Short enough to measure after each fix. */
   CORRECTNESS("Correctness", "Are the verdicts right and in time while things fail?"),

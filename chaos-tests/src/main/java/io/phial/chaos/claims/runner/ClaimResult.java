@@ -6,7 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * A row of the report: a claim with one sample per run, or a test that did not finish.
+ * A result in the report: a claim with one sample per run, or a test that did not finish.
  *
  * @param samples empty for a test that did not finish
  * @param problem why it did not finish; empty for a claim

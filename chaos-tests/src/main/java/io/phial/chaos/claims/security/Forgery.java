@@ -7,7 +7,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /**
- * One way to speak for a client.
+ * One way to impersonate a client.
  *
  * @param name for reports
  * @param effect recognises a success in the client's status

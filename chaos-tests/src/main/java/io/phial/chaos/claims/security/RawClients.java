@@ -27,8 +27,8 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Speaks each protocol by hand, without the checks of a client library. Strings hold one byte per
- * character.
+ * Clients that write the raw bytes of each protocol, without the checks of a client library.
+ * Strings hold one byte per character.
  *
  * @param node the address of a node in the lab
  * @param token empty for none

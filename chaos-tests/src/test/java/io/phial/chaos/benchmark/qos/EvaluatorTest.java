@@ -41,9 +41,9 @@ class EvaluatorTest {
 
   @Test
   void shouldFindAQuantileWithinItsBin() {
-    DetectorStatistics tally = new DetectorStatistics(1);
-    assertThat(tally.score("t", "d", 0, 0).detectionP99Ms()).isZero();
-    LongStream.rangeClosed(1, 2_000).forEach(n -> tally.crash(n * 1e6));
-    assertThat(tally.score("t", "d", 0, 0).detectionP99Ms()).isBetween(1_980.0, 1_999.0);
+    DetectorStatistics statistics = new DetectorStatistics(1);
+    assertThat(statistics.score("t", "d", 0, 0).detectionP99Ms()).isZero();
+    LongStream.rangeClosed(1, 2_000).forEach(n -> statistics.crash(n * 1e6));
+    assertThat(statistics.score("t", "d", 0, 0).detectionP99Ms()).isBetween(1_980.0, 1_999.0);
   }
 }

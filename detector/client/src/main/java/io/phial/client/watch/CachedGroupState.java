@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The last list of a group, and the request for the next one. Not thread-safe. */
+/** The cached list of a group's clients, and the request for the next one. Not thread-safe. */
 final class CachedGroupState {
   private static final long TRUST_NANOS = 60_000_000_000L;
 
@@ -25,7 +25,7 @@ final class CachedGroupState {
   CompletableFuture<Boolean> request = CompletableFuture.completedFuture(true);
 
   /** Until when callers wait for that request. */
-  long patientUntilNanos;
+  long waitUntilNanos;
 
   /** When the last request ended. */
   long triedNanos;

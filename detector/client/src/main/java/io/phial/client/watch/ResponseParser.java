@@ -36,7 +36,7 @@ final class ResponseParser {
     }
   }
 
-  /** An event. {@code run} names one run of the deciding node, which numbers its events. */
+  /** An event. {@code run} names one incarnation of the deciding node, which numbers its events. */
   record Event(
       String run,
       long number,

@@ -66,7 +66,7 @@ final class WatchedGroups implements EventStream.Receiver {
       if (list.failure == null || System.nanoTime() - list.triedNanos > TIMEOUT_NANOS) {
         refresh(query, list);
       }
-      waitNanos = list.patientUntilNanos - System.nanoTime();
+      waitNanos = list.waitUntilNanos - System.nanoTime();
     }
     if (waitNanos <= 0) {
       return cached(query, list);
@@ -110,7 +110,7 @@ final class WatchedGroups implements EventStream.Receiver {
       long nowNanos = System.nanoTime();
       boolean isAway = list.failure != null && nowNanos - list.triedNanos < RECENT_FAILURE_NANOS;
       long timeoutNanos = isAway ? 0 : TIMEOUT_NANOS;
-      list.patientUntilNanos = nowNanos + (list.isEmpty() ? FIRST_TIMEOUT_NANOS : timeoutNanos);
+      list.waitUntilNanos = nowNanos + (list.isEmpty() ? FIRST_TIMEOUT_NANOS : timeoutNanos);
       list.request = new CompletableFuture<>();
       requests.execute(() -> fetch(query, list));
     }
@@ -137,7 +137,7 @@ final class WatchedGroups implements EventStream.Receiver {
 
   // Skipping evicted lists keeps the queue of requests short while the nodes hang.
   private synchronized boolean isWanted(CachedGroupState list) {
-    return lists.containsValue(list) || list.patientUntilNanos - System.nanoTime() > 0;
+    return lists.containsValue(list) || list.waitUntilNanos - System.nanoTime() > 0;
   }
 
   private synchronized void onList(
