@@ -10,7 +10,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Takes values to one handler on an executor, in order. The sender never waits. Thread-safe. */
+/**
+ * Queues values for one handler, and delivers them in order on an executor. The sender never waits.
+ * Thread-safe.
+ */
 final class ListenerQueue<T> implements Subscription {
   static final int WAITING_MAX = 10_000;
 
@@ -35,7 +38,7 @@ final class ListenerQueue<T> implements Subscription {
     schedule();
   }
 
-  /** Queues a value. Returns false if this mailbox takes no more. */
+  /** Queues a value. Returns false if this queue takes no more. */
   synchronized boolean offer(T value) {
     if (isCancelled) {
       return false;

@@ -8,7 +8,7 @@ import java.util.Map;
  *
  * @param id its unique name
  * @param address where it gossips
- * @param state what is known about its life
+ * @param state whether it is alive, as far as this member knows
  * @param phi 0 or more: -log10 of the chance that a live member stays silent so long. For a member
  *     that this one does not observe itself, it is the observers' figure at the last verdict
  * @param reason why it has this state, for people; the wording can change in any version

@@ -143,11 +143,11 @@ final class MemberList implements GossipLoop.Listener {
     return add(statusListeners, new ListenerQueue<>(executor, handler, () -> List.of(status)));
   }
 
-  private static <T> Subscription add(List<ListenerQueue<T>> all, ListenerQueue<T> mailbox) {
+  private static <T> Subscription add(List<ListenerQueue<T>> all, ListenerQueue<T> listenerQueue) {
     all.removeIf(ListenerQueue::isCancelled);
-    all.add(mailbox);
-    mailbox.start();
-    return mailbox;
+    all.add(listenerQueue);
+    listenerQueue.start();
+    return listenerQueue;
   }
 
   @Override

@@ -300,10 +300,10 @@ class MembershipTest {
     List<Integer> present = new ArrayList<>(List.of(-1));
     Context context = vertx.getOrCreateContext();
     context.runOnContext(v -> blocker.acquireUninterruptibly());
-    ListenerQueue<Integer> mailbox =
+    ListenerQueue<Integer> listenerQueue =
         new ListenerQueue<>(
             task -> context.runOnContext(v -> task.run()), told::add, () -> present);
-    IntStream.range(0, ListenerQueue.WAITING_MAX + 2).forEach(mailbox::offer);
+    IntStream.range(0, ListenerQueue.WAITING_MAX + 2).forEach(listenerQueue::offer);
     blocker.release();
     until("two values", () -> told.size() >= 2);
     assertThat(told).containsExactly(-1, ListenerQueue.WAITING_MAX + 1);

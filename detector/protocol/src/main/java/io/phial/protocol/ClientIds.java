@@ -42,7 +42,7 @@ public final class ClientIds {
 
   /** True for a valid id in ASCII without spaces. TCP lines and datagrams carry only these. */
   public static boolean isAsciiWord(String id) {
-    // Every hello of a storm is checked, while the code is still cold.
+    // Every hello of a burst of registrations is checked, while the code is still cold.
     for (int i = 0; i < id.length(); i++) {
       if (id.charAt(i) <= ' ' || id.charAt(i) > '~') {
         return false;

@@ -3,8 +3,8 @@ package io.phial.protocol;
 import java.util.Locale;
 
 /**
- * Says that a program does not pass the check of its agent. It is never a beat, so it can list a
- * client but cannot make one ALIVE. Immutable.
+ * Says that a program does not pass the check of its agent. It is never a beat, so it can register
+ * a client but cannot make one ALIVE. Immutable.
  *
  * @param state what the checker concludes
  * @param waitMillis how much longer a STARTING program may take, 0 to 24 h

@@ -3,7 +3,7 @@ package io.phial.protocol;
 import java.util.Objects;
 
 /**
- * What became of one call of a probe. Immutable.
+ * The result of one call of a probe. Immutable.
  *
  * @param cause what went wrong, in a few words and without secrets; empty after a success
  */
@@ -17,7 +17,9 @@ public record ProbeResult(Outcome outcome, String cause) {
     PASSED,
     /** The target answered, but wrongly, as with status 502 or an expired certificate. */
     BAD_ANSWER,
-    /** The name had no address, or the call was cut or timed out. The way may be at fault. */
+    /**
+     * The name had no address, or the call was cut or timed out. The network path may be at fault.
+     */
     NO_ANSWER,
     /** As {@link #NO_ANSWER}, because nothing listens on the port. */
     PORT_CLOSED,

@@ -9,7 +9,7 @@ import static io.phial.common.Nanos.SECOND;
  * keep the values that they were built with, so a node must still allow for those after a change.
  */
 public final class ProtocolTimes {
-  /** How long a client repeats a statement that the cluster has not confirmed. */
+  /** How long a client repeats a durable report that the cluster has not confirmed. */
   public static final long DURABLE_REPORT_NANOS = 10 * SECOND;
 
   /**

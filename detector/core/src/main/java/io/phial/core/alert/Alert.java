@@ -14,7 +14,7 @@ import java.util.function.Predicate;
  *     cause of blind time
  * @param group the prefix of the group that the subject belongs to
  * @param count how many clients or problems the alert stands for
- * @param examples a few of their ids, if it is a fold
+ * @param examples a few of their ids, if it is a grouped alert
  * @param details the client's last payload, such as the end of a job's log
  * @param machine the one that all of its clients run on
  * @param closedAtMillis 0 while the alert is open
@@ -80,7 +80,7 @@ public record Alert(
     CONFIRMED,
     /** A node in a minority has seen it, and is still cut off. */
     CUT_OFF,
-    /** That node is back, and the whole cluster has not confirmed it. It is news for nobody. */
+    /** That node is back, and the whole cluster has not confirmed it. No receiver is notified. */
     UNCONFIRMED
   }
 
@@ -100,7 +100,7 @@ public record Alert(
     NODE_LOST,
     /** An operator has given up on it, or has removed the expectation. */
     FORGOTTEN,
-    /** Nothing of it has been listed for seven days. */
+    /** None of its clients has been registered for seven days. */
     GIVEN_UP,
     /** It had closed before, but a node that was cut off has told a receiver that it is open. */
     OUTDATED
@@ -145,7 +145,7 @@ public record Alert(
         Ending.RECOVERED);
   }
 
-  /** Returns a fold as if it had only these clients. It tells nothing about the others. */
+  /** Returns a grouped alert as if it had only these clients. It tells nothing about the others. */
   public Alert partOf(List<String> ids) {
     List<String> few = ids.stream().limit(AlertTable.EXAMPLES_MAX).toList();
     String why =

@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One alert of the {@link AlertTable} while it is hidden or open. Not thread-safe. */
+/** One alert of the {@link AlertTable} while it is pending or open. Not thread-safe. */
 final class AlertEntry {
   final String key;
   final Kind kind;
@@ -56,11 +56,12 @@ final class AlertEntry {
   boolean isKnownLost;
 
   /**
-   * What the history has said while it was hidden, or 0. Its patience counts from its own estimate.
+   * The start of the outage according to the history, or 0. The pending time does not count from
+   * it.
    */
   long downSinceMillis;
 
-  /** Whether its cause was found after its patience had run out. */
+  /** Whether its cause was found after its pending time had run out. */
   boolean hasLasted;
 
   long joinedAtMillis;
@@ -118,13 +119,13 @@ final class AlertEntry {
     return openedAtMillis == 0;
   }
 
-  /** Returns whether the subject of a closed alert fails again, perhaps in a fold. */
+  /** Returns whether the subject of a closed alert fails again, perhaps in a grouped alert. */
   boolean repeats(Set<String> closedKeys) {
     return closedKeys.contains(key)
         || clients.stream().anyMatch(id -> closedKeys.contains(AlertTable.key(Kind.CLIENT, id)));
   }
 
-  /** Returns whether this alert about a dark machine already tells of another one. */
+  /** Returns whether this alert about a dark machine already covers another one. */
   boolean explains(AlertEntry other) {
     if (other.kind == Kind.MACHINE || other.isWitnessed) {
       return false;
@@ -153,7 +154,10 @@ final class AlertEntry {
             .equals(name);
   }
 
-  /** Returns whether it is no news yet. A node on a dark machine opens alerts that never are. */
+  /**
+   * Returns whether another alert may still inhibit it. That includes the alerts that a node on a
+   * dark machine has opened.
+   */
   boolean mayBeCovered() {
     return isPending() || basis == Basis.UNCONFIRMED;
   }
@@ -168,8 +172,8 @@ final class AlertEntry {
   }
 
   /**
-   * Returns whether this warning would only repeat the alert of its group. It becomes news if the
-   * member goes on failing without being named. A count can be a moment ahead of a member's health.
+   * Returns whether this warning would only repeat the alert of its group. It opens if the member
+   * goes on failing without being named. A count can be a moment ahead of a member's health.
    */
   boolean isToldByGroup(long nowMillis) {
     boolean goesOn = isFailing && nowMillis - namedAtMillis > AlertTable.QUIET_MILLIS;
@@ -206,7 +210,10 @@ final class AlertEntry {
     ending = other.compareTo(ending) > 0 ? other : ending;
   }
 
-  /** A fold loses its machine for good, so that a silence for one machine hides no other. */
+  /**
+   * Once its clients' machines differ, a grouped alert never names one again. Otherwise silencing
+   * that machine would silence the others too.
+   */
   AlertEntry joinedFrom(@Nullable String other) {
     if (machine == null) {
       machine = other;

@@ -2,7 +2,7 @@ package io.phial.core.alert;
 
 import io.phial.protocol.ClientIds;
 
-/** Says which ids belong together. */
+/** Derives the prefixes by which alerts are grouped and limited. */
 final class AlertGrouping {
   private AlertGrouping() {}
 
@@ -13,8 +13,8 @@ final class AlertGrouping {
   }
 
   /**
-   * Returns the prefix of the ids that share a bound with this one: its tenant's, or else its first
-   * word. So {@code db-1} gets its own alert however many {@code web-} clients have one.
+   * Returns the prefix of the ids that share an alert limit with this one: its tenant's, or else
+   * its first word. So {@code db-1} gets its own alert however many {@code web-} clients have one.
    */
   static String shareOf(String id) {
     String tenant = prefixOf(id);

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * Opens and closes alerts from the present state of the cluster. Not thread-safe.
  *
  * <p>An alert remembers its failing clients until it sees each of them well, so the end of their
- * retention closes nothing. New alerts stay hidden while further failures arrive. Clients that fail
- * together thus open together, and those of one group fold into one alert. Times are those of the
+ * retention closes nothing. New alerts stay pending while further failures arrive. Clients that
+ * fail together thus open together, and those of one group share one alert. Times are those of the
  * {@link AlertClock}.
  */
 public final class AlertTable {
@@ -49,22 +49,25 @@ public final class AlertTable {
 
   private static final long CLOCK_NOISE_MILLIS = 5;
 
-  /** A fold takes single clients only this soon after its last. Later ones are another failure. */
+  /**
+   * A client joins a grouped alert only this soon after the previous one. Later, it is a separate
+   * failure.
+   */
   private static final long JOIN_MILLIS_MAX = 60_000;
 
-  /** An alert ends if none of its clients has been listed for this long. */
+  /** An alert ends if none of its clients has been registered for this long. */
   public static final long UNLISTED_MILLIS_MAX = 7 * Nanos.DAY / Nanos.MILLI;
 
   static final long CLOSED_MILLIS_MAX = Nanos.DAY / Nanos.MILLI;
   static final int CLOSED_MAX = 250;
 
-  /** Further failures of a tenant fold into one alert. */
+  /** Further failures of a tenant share one alert. */
   static final int PER_TENANT_MAX = 50;
 
   /** Above this, a tenant gets only one more alert and its overflow. */
   static final int OPEN_MAX = 250;
 
-  /** Above this, the failures of further tenants fold into one alert. */
+  /** Above this, the failures of further tenants share one alert. */
   static final int OPEN_WITH_RESERVE_MAX = 400;
 
   private static final int WATCHED_PER_TENANT_MAX = 1_000;
@@ -102,7 +105,7 @@ public final class AlertTable {
   public static final String BELOW_MINIMUM = "is below its minimum";
 
   /**
-   * How grave the condition of a group or a machine is, and where it comes from.
+   * How severe the condition of a group or a machine is, and where it comes from.
    *
    * @param hung how many members of a group hang, unless a lost machine explains that
    * @param machine the one on which a group has lost all that it lacks, or empty
@@ -242,13 +245,13 @@ public final class AlertTable {
   /**
    * An alert with all that another node needs to continue it. A time is 0 if it does not apply.
    *
-   * @param alert its {@link Alert#openedAtMillis} is 0 while it is hidden
+   * @param alert its {@link Alert#openedAtMillis} is 0 while it is pending
    * @param clients those that have not been seen well since they failed
-   * @param dueAtMillis when a hidden alert may open, or an open one changes its severity
-   * @param isRetired true if somebody gave up on what is no longer listed
+   * @param dueAtMillis when a pending alert may open, or an open one changes its severity
+   * @param isRetired true if somebody gave up on what is no longer registered
    * @param beganAtMillis when its subject first missed a beat, or else was first found failing
    * @param doubtedAtMillis since when it waits for the cluster to confirm it
-   * @param isWitnessed true if it is hidden, and no other node can refute it
+   * @param isWitnessed true if it is pending, and no other node can refute it
    * @param endedAtMillis when the cause of an alert about Phial ended, unless it is found again
    * @param hasRelapsed true if its subject has failed again soon after a recovery
    * @param hasOtherCause true if its subject has also failed without being down, as in a crash loop
@@ -331,7 +334,7 @@ public final class AlertTable {
   private long wholeAtMillis;
 
   /**
-   * Continues from saved rows.
+   * Continues from saved alerts.
    *
    * @param steadyMillis how long an alert's subject must be well before it closes, once it has
    *     relapsed. A new alert within this time of the last one is a relapse too.
@@ -352,7 +355,7 @@ public final class AlertTable {
     }
   }
 
-  /** Returns the hidden, open and closed alerts. */
+  /** Returns the pending, open and closed alerts. */
   public List<SavedAlert> rows() {
     return Stream.concat(closed.stream(), entries.values().stream().map(e -> e.row(0))).toList();
   }
@@ -391,7 +394,8 @@ public final class AlertTable {
   }
 
   /**
-   * Stops waiting for clients, and lets alerts close as soon as nothing of them is listed as wrong.
+   * Stops waiting for clients, and lets alerts close as soon as none of their subjects is found
+   * failing.
    */
   public void retire(Collection<String> keys, String client, long nowMillis) {
     for (AlertEntry entry : entries.values()) {
@@ -400,7 +404,7 @@ public final class AlertTable {
         // The goodbye that retires a DEAD client may have come first.
         entry.ending = entry.ending == Ending.LEFT ? Ending.FORGOTTEN : entry.ending;
         if (entry.key.startsWith(Alert.NODE)) {
-          // Gossip lists a dead node for a day. The hidden entry keeps its alert from reopening.
+          // Gossip lists a dead node for a day. The pending entry keeps its alert from reopening.
           entry.ending = entry.steadyAtMillis == 0 ? Ending.FORGOTTEN : Ending.RECOVERED;
           closed.add(entry.row(nowMillis));
           entry.openedAtMillis = 0;
@@ -413,7 +417,10 @@ public final class AlertTable {
     }
   }
 
-  /** Takes the incident that the history shows for a row, unless its alert has moved on. */
+  /**
+   * Takes the incident that the history shows for a saved alert, unless the alert has changed
+   * since.
+   */
   public void onMeasured(SavedAlert row, Incident incident) {
     AlertEntry entry = entries.get(row.alert.key());
     if (entry == null || entry.openedAtMillis != row.alert.openedAtMillis()) {
@@ -482,7 +489,7 @@ public final class AlertTable {
     }
   }
 
-  /** Gives each condition an alert, which stays hidden for the condition's patience. */
+  /** Gives each condition an alert, which opens only after the condition's pending time. */
   private void admitConditions(Input present, long nowMillis) {
     for (Condition condition : present.conditions) {
       AlertEntry entry = entry(condition.key, condition.kind, condition.subject);
@@ -569,7 +576,7 @@ public final class AlertTable {
     forEach(this::nameOnItsMachine);
   }
 
-  /** Lets the alert about a machine tell of a node that it ran, and of all that this node says. */
+  /** Makes a machine's alert cover a node that ran on it, and all that this node reports. */
   private void nameOnItsMachine(AlertEntry node) {
     if (node.kind == Kind.PHIAL && node.impact.isMachineLost) {
       entries.values().stream()
@@ -578,7 +585,7 @@ public final class AlertTable {
     }
   }
 
-  /** Holds back the alerts that the one about a machine or a group already tells. */
+  /** Inhibits the alerts that the alert of a machine or a group already covers. */
   private void inhibit(long nowMillis) {
     List<AlertEntry> machines =
         entries.values().stream().filter(e -> e.kind == Kind.MACHINE).toList();
@@ -596,7 +603,7 @@ public final class AlertTable {
   }
 
   /**
-   * Drops a hidden alert whose cause has passed. Clients that are back have failed all the same.
+   * Drops a pending alert whose cause has passed. Clients that are back have failed all the same.
    */
   private void dropIfPassed(AlertEntry entry, Input present, boolean isMet, long nowMillis) {
     // A group that could not be counted keeps its wait, or recurring trouble would hide it.
@@ -655,7 +662,7 @@ public final class AlertTable {
         entry.isFailing && (entry.hasBeenWell || entry.repeats(closedAtMillis.keySet()));
   }
 
-  /** Lets go of the clients that are well, or that nobody waits for. */
+  /** Removes the clients that are well, or that nobody waits for. */
   private void follow(AlertEntry entry, Input present) {
     entry.isFound = false;
     entry.isFailing = false;
@@ -691,7 +698,10 @@ public final class AlertTable {
     }
   }
 
-  /** Returns why nobody waits for a client any longer, or null. Its health is null if unlisted. */
+  /**
+   * Returns why nobody waits for a client any longer, or null. Its health is null if it is not
+   * registered.
+   */
   private static @Nullable Ending endingOf(
       String id, @Nullable Health health, AlertEntry entry, Input present) {
     if (health == Health.WELL) {
@@ -708,7 +718,7 @@ public final class AlertTable {
     return present.hasMinimum.test(id) ? Ending.LEFT_TO_MINIMUM : null;
   }
 
-  /** Doubts what a minority finds, until the whole cluster finds it too. */
+  /** Treats what a minority finds as unconfirmed, until the whole cluster finds it too. */
   private void weigh(AlertEntry entry, Input present, long nowMillis) {
     if (entry.isWitnessed) {
       entry.basis = Basis.CONFIRMED;
@@ -726,7 +736,7 @@ public final class AlertTable {
           entry.kind == Kind.BLIND
               || (!present.isPartial() && nowMillis - wholeAtMillis >= CONFIRM_MILLIS)
               || nowMillis - entry.doubtedAtMillis >= CONFIRM_MILLIS_MAX;
-      // A client that no node lists any more has not come back either.
+      // A client that is no longer registered at any node has not come back either.
       boolean holds = entry.isFailing || (!entry.isFound && !entry.clients.isEmpty());
       entry.basis = isChecked && holds ? Basis.CONFIRMED : Basis.UNCONFIRMED;
     }
@@ -745,7 +755,7 @@ public final class AlertTable {
     return entry.row(row.alert.closedAtMillis());
   }
 
-  /** Gives each newly failing client an alert of its own or a place in a fold. */
+  /** Gives each newly failing client an alert of its own or a place in a grouped alert. */
   private void admit(List<FailureCounts.Count> failing, long nowMillis) {
     Set<String> known = watched();
     Map<String, Integer> together = new HashMap<>();
@@ -782,7 +792,7 @@ public final class AlertTable {
           watch(entry.joinedFrom(count.machine()), id, nowMillis);
         }
       }
-      // Without a fold, a later tally names them.
+      // Without a grouped alert, a later scan names them.
       if (groupedAlerts && count.unnamed() > 0) {
         place(Kind.MANY, group).joinedFrom(count.machine()).unnamed += count.unnamed();
       }
@@ -814,12 +824,12 @@ public final class AlertTable {
     } else if (entry.clients.add(id)) {
       watchedUsed.add(entry.share, 1);
       entry.hasNews |= entry.isPending();
-      // Whoever retired a fold did not mean this client.
+      // Whoever retired a grouped alert did not mean this client.
       entry.isRetired &= entry.kind == Kind.CLIENT;
     }
   }
 
-  private static void describe(AlertEntry entry, ScanResult findings, long nowMillis) {
+  private static void describe(AlertEntry entry, ScanResult scanResult, long nowMillis) {
     entry.beganAtMillis = orNow(entry.beganAtMillis, nowMillis);
     if (entry.clients.isEmpty() && entry.unnamed == 0) {
       if (entry.why.reason().equals(UNEXPLAINED)) {
@@ -828,7 +838,7 @@ public final class AlertTable {
       return;
     }
     String first = entry.clients.stream().findFirst().orElse("");
-    Explanation why = findings.explanations().get(first);
+    Explanation why = scanResult.explanations().get(first);
     if (why != null && entry.isPending()) {
       entry.beganAtMillis =
           Math.min(entry.beganAtMillis, Math.max(1, nowMillis - why.overdueMillis()));
@@ -839,7 +849,7 @@ public final class AlertTable {
       String example = why == null ? "" : "; " + first + ": " + why.reason();
       long running =
           entry.clients.stream()
-              .filter(id -> findings.watched().get(id) == Health.RESTARTING)
+              .filter(id -> scanResult.watched().get(id) == Health.RESTARTING)
               .count();
       String what =
           running > 1 && 2 * running > entry.clients.size()
@@ -853,7 +863,7 @@ public final class AlertTable {
       // A takeover loses a service's payload. But no other failure may inherit it.
       boolean isSame =
           why.reason().equals(entry.why.reason())
-              && findings.watched().get(first) != Health.RUN_FAILED;
+              && scanResult.watched().get(first) != Health.RUN_FAILED;
       String details = why.details().isEmpty() && isSame ? entry.why.details() : why.details();
       entry.why = new Explanation(why.reason(), details, zone, "");
     } else if (entry.why.reason().isEmpty()) {

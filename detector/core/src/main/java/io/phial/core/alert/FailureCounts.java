@@ -19,7 +19,7 @@ public final class FailureCounts {
   private static final int IDS_PER_GROUP_MAX = 100;
 
   /**
-   * The failing clients of one group, or one client that never folds with its group.
+   * The failing clients of one group, or one client that never shares an alert with its group.
    *
    * @param subject the group's prefix or the client's id
    * @param unnamed how many are not among the ids
@@ -44,7 +44,7 @@ public final class FailureCounts {
   private final Quota named = new Quota();
   private final int sizeMax;
 
-  /** Creates a tally that holds a few times this many groups and ids at most. */
+  /** Creates counts that hold a few times this many groups and ids at most. */
   public FailureCounts(int sizeMax) {
     this.sizeMax = sizeMax;
   }
@@ -68,7 +68,7 @@ public final class FailureCounts {
     }
     machines.merge(key, machine, (one, other) -> one.equals(other) ? one : "");
     List<String> names = ids.get(key);
-    // A tenant with few failures need not wait for later tallies because of one with many.
+    // A tenant with few failures need not wait for later scans because of one with many.
     boolean hasRoom = named.total() < (named.of(tenant) < IDS_PER_GROUP_MAX ? 2L : 1L) * sizeMax;
     if (names.isEmpty() || (names.size() < IDS_PER_GROUP_MAX && hasRoom)) {
       names.add(id);

@@ -32,17 +32,17 @@ public final class FailureScan {
   private static final int REST_FACTOR = 10;
   private static final long REST_NANOS_MAX = 10 * Nanos.SECOND;
 
-  /** A program that exits this soon after it was first listed has failed to start. */
+  /** A program that exits this soon after it was first registered has failed to start. */
   private static final long START_MILLIS_MAX = 120_000;
 
-  /** The size of the tallies of all shards together. */
-  private static final int TALLY_SIZE = 2_048;
+  /** The size of the failure counts of all shards together. */
+  private static final int COUNTS_SIZE = 2_048;
 
   private static final int MEMBER_REASON_CHARS_MAX = 200;
 
   /** One pass over all rows. */
   private final class Pass {
-    final FailureCounts tally = new FailureCounts(tallySize);
+    final FailureCounts failureCounts = new FailureCounts(countsSize);
     final Map<String, Members> members = new HashMap<>();
     final long startNanos;
     int bound;
@@ -55,7 +55,7 @@ public final class FailureScan {
 
   private final Shard shard;
   private final HealthEvaluator health;
-  private final int tallySize;
+  private final int countsSize;
   private Set<String> watched = Set.of();
   private Pass pass;
   private List<FailureCounts.Count> scanned = List.of();
@@ -67,7 +67,7 @@ public final class FailureScan {
   public FailureScan(Shard shard, HealthEvaluator health, int shards) {
     this.shard = shard;
     this.health = health;
-    this.tallySize = Math.max(128, TALLY_SIZE / shards);
+    this.countsSize = Math.max(128, COUNTS_SIZE / shards);
     this.pass = new Pass(0);
   }
 
@@ -93,7 +93,7 @@ public final class FailureScan {
     // They may recover before their alerts ask for the cause. Only a few fit into the message.
     news.stream()
         .flatMap(count -> count.ids().stream())
-        .limit(tallySize / 64)
+        .limit(countsSize / 64)
         .forEach(id -> explanations.put(id, explain(shard.rowOf(id), id, nowNanos)));
     return new ScanResult(
         news, states, explanations, members(interest, nowNanos), shard.blindness(nowNanos));
@@ -104,7 +104,7 @@ public final class FailureScan {
     return pass.bound > 0;
   }
 
-  /** Returns whether a pass has ended, so that the findings cover the whole shard. */
+  /** Returns whether a pass has ended, so that the result covers the whole shard. */
   public boolean hasScanned() {
     return hasScanned;
   }
@@ -118,7 +118,7 @@ public final class FailureScan {
     if (!isScanning()) {
       long restNanos = Math.min(REST_NANOS_MAX, REST_FACTOR * (nowNanos - pass.startNanos));
       restUntilNanos = nowNanos + restNanos;
-      scanned = pass.tally.counts();
+      scanned = pass.failureCounts.counts();
       scannedMembers = pass.members;
       hasScanned = true;
     }
@@ -175,9 +175,9 @@ public final class FailureScan {
       return;
     }
     if (!isApart && isPod(row, id) && failsToStart(id, state)) {
-      pass.tally.addFailedStart(id, shard.machine(row));
+      pass.failureCounts.addFailedStart(id, shard.machine(row));
     } else {
-      pass.tally.add(id, shard.machine(row), isApart);
+      pass.failureCounts.add(id, shard.machine(row), isApart);
     }
   }
 

@@ -379,7 +379,8 @@ public record HealthSurvey(
                     .dated(
                         own.stream().mapToLong(NodeProblem::beganAgoMillis).reduce(0, Math::max),
                         0)));
-    // A store that is cut off soon continues without the others. That is still the same problem.
+    // A view store that is cut off soon continues without the others. That is still the same
+    // problem.
     if (node.equals(self)
         && !silent.isEmpty()
         && !byCause.containsKey(NodeProblem.Cause.STORE_AWAY)) {

@@ -1,7 +1,7 @@
 package io.phial.core.alert;
 
 /**
- * What the subject of an alert has been through, as the availability has it. Immutable.
+ * The downtime of an alert's subject, as the availability counts it. Immutable.
  *
  * @param fromMillis when it first went down
  * @param toMillis when it was last down

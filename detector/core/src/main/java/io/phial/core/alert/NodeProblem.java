@@ -24,7 +24,7 @@ public record NodeProblem(Cause cause, String text, long beganAgoMillis) {
     TOKEN_KEYS,
     /** Reports reach another node only through a third. */
     DETOUR,
-    /** A goodbye or another statement was lost on its way to the owner. */
+    /** A goodbye or another durable report was lost on its way to the owner. */
     STATEMENT_LOST,
     /** A receiver does not accept alerts. */
     RECEIVER,
@@ -38,13 +38,13 @@ public record NodeProblem(Cause cause, String text, long beganAgoMillis) {
     MACHINES,
     /** The expectations in the settings differ between nodes. */
     EXPECTATIONS_DIFFER,
-    /** The node cannot reach the store, or other nodes through it. */
+    /** The node cannot reach the view store, or other nodes through it. */
     STORE_AWAY,
     /** A full node has dropped jobs. */
     JOBS_DROPPED,
     /** The node's wall clock differs from those of the others. */
     CLOCK,
-    /** The node lacks a majority for changes, a second disk, or room for what it must keep. */
+    /** The node lacks a majority for changes, a second disk, or room for the replicated store. */
     MEMORY,
     /** A port of a live node is out of reach. */
     PEER_PORT,

@@ -22,13 +22,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what one receiver is told, and when. It has no queue: each message is the difference
+ * Schedules the notifications of one receiver. It has no queue: each message is the difference
  * between the present alerts and what the receiver has accepted so far. So a failed request loses
  * nothing, and another node can continue from {@link #state}. Times are those of the {@link
  * AlertClock}. Not thread-safe.
  */
 public final class NotificationScheduler {
-  /** How long news waits for more news. */
+  /** How long an update waits to be batched with further ones. */
   public static final long BATCH_MILLIS = 5_000;
 
   /** The least time between two chat messages, unless Phial has gone blind. */
@@ -44,7 +44,8 @@ public final class NotificationScheduler {
   private static final long REPEAT_MILLIS = 60_000;
 
   /**
-   * News waits this long at most for a receiver that is back, unless the receiver asks for more.
+   * An update waits this long at most for a receiver that is back, unless the receiver asks for
+   * more.
    */
   private static final long BACKOFF_MILLIS_MAX = 15_000;
 
@@ -52,9 +53,9 @@ public final class NotificationScheduler {
   private static final int MIRRORED_PER_REQUEST_MAX = 200;
 
   /** The rest of a mass failure waits until it has stopped growing, but not for ever. */
-  private static final long WAVE_QUIET_MILLIS = 30_000;
+  private static final long BURST_QUIET_MILLIS = 30_000;
 
-  private static final long WAVE_MILLIS_MAX = 300_000;
+  private static final long BURST_MILLIS_MAX = 300_000;
 
   /** A receiver that answers again may mean that a partition is over. The nodes need this long. */
   private static final long REJOIN_MILLIS = 30_000;
@@ -68,8 +69,8 @@ public final class NotificationScheduler {
     /** The receiver knows it as open, and it has closed. */
     CLOSED,
     /**
-     * The receiver knew it as open, and it is muted now. Only a mirror hears this. As a state, it
-     * means that the receiver must hear of the alert again.
+     * The receiver knew it as open, and it is muted now. Only an Alertmanager hears this. As a
+     * state, it means that the receiver must hear of the alert again.
      */
     MUTED,
     /** The receiver knows it as critical, and it is only a warning now. */
@@ -84,14 +85,14 @@ public final class NotificationScheduler {
    * @param isRegraded whether the receiver takes the alert for open with the other severity
    */
   public record Notification(Update news, Alert alert, boolean isRegraded) {
-    /** Creates a notice about an alert whose severity has not changed. */
+    /** Creates a notification about an alert whose severity has not changed. */
     public Notification(Update news, Alert alert) {
       this(news, alert, false);
     }
   }
 
   /**
-   * The last news that the receiver accepted about an alert, and its count and severity then.
+   * The last update that the receiver accepted about an alert, and its count and severity then.
    * {@link Update#MISSED} means that it has accepted none yet.
    */
   public record Delivered(Update news, int count, long atMillis, boolean isWarning) {
@@ -129,7 +130,7 @@ public final class NotificationScheduler {
   private final long remindMillis;
   private final Map<Long, Delivered> told;
 
-  /** The open alerts that a mirror has accepted since the current round of repeats began. */
+  /** The open alerts that an Alertmanager has accepted since the current round of repeats began. */
   private final Set<Long> repeated = new HashSet<>();
 
   /** Since when an alert has stood for fewer clients than the receiver knows of. */
@@ -139,7 +140,7 @@ public final class NotificationScheduler {
   private final Map<Long, List<Alert.Member>> toldOverdue = new HashMap<>();
 
   /** By cause, the mass failures with deaths that the chat has not heard of. */
-  private final Map<String, Burst> waves = new HashMap<>();
+  private final Map<String, Burst> bursts = new HashMap<>();
 
   private long roundMillis;
   private long notBeforeMillis;
@@ -194,10 +195,13 @@ public final class NotificationScheduler {
             isCutOff && it.news == Update.MISSED && it.alert.kind().isAboutClients()
                 ? new Notification(Update.OPENED, it.alert.with(0, it.alert.members()))
                 : it);
-    all.removeIf(notice -> isCutOff && !notice.alert().isOpen() && !notice.alert().isSelfReport());
+    all.removeIf(
+        notification ->
+            isCutOff && !notification.alert().isOpen() && !notification.alert().isSelfReport());
     List<Notification> pending = withoutStale(all, nowMillis);
     boolean isProbe = hasFailed && pending.size() < all.size() && !pending.isEmpty();
-    Predicate<Notification> waits = isMirror ? notice -> false : restOfWave(pending, nowMillis);
+    Predicate<Notification> waits =
+        isMirror ? notification -> false : restOfBurst(pending, nowMillis);
     if (!isProbe && pending.stream().noneMatch(n -> isDue(n, nowMillis) && !waits.test(n))) {
       pendingSinceMillis = -1;
       failures = 0;
@@ -226,7 +230,7 @@ public final class NotificationScheduler {
             && pending.stream().anyMatch(n -> n.news() == Update.REPEATED && isDue(n, nowMillis));
     List<Notification> due =
         pending.stream()
-            .filter(notice -> isReminder || isProbe || isDue(notice, nowMillis))
+            .filter(notification -> isReminder || isProbe || isDue(notification, nowMillis))
             .sorted(Comparator.comparing(Notification::news))
             .toList();
     sending = isMirror ? firstOfEachTenant(due) : due;
@@ -246,13 +250,14 @@ public final class NotificationScheduler {
   }
 
   /**
-   * News does not wait again if it has waited at the last sending node, or for the confirmation of
-   * a majority that is gone again. A majority that comes and goes would hold it back for ever.
+   * An update does not wait again if it has waited at the last sending node, or for the
+   * confirmation of a majority that is gone again. A majority that comes and goes would hold it
+   * back for ever.
    */
   private static long oldestMillis(List<Notification> pending, long nowMillis) {
     return pending.stream()
-        .filter(notice -> notice.news() == Update.OPENED)
-        .mapToLong(notice -> notice.alert().openedAtMillis())
+        .filter(notification -> notification.news() == Update.OPENED)
+        .mapToLong(notification -> notification.alert().openedAtMillis())
         .reduce(nowMillis, Math::min);
   }
 
@@ -263,12 +268,13 @@ public final class NotificationScheduler {
    */
   private List<Notification> withoutStale(List<Notification> pending, long nowMillis) {
     // A cut-off node has such a report within a minute.
-    boolean canProbe = pending.stream().anyMatch(notice -> notice.alert().isSelfReport());
+    boolean canProbe =
+        pending.stream().anyMatch(notification -> notification.alert().isSelfReport());
     boolean isHeld = isCutOff && ((hasFailed && canProbe) || nowMillis < holdUntilMillis);
     if (!isHeld && !isCatchingUp) {
       return pending;
     }
-    return pending.stream().filter(notice -> notice.alert().isSelfReport()).toList();
+    return pending.stream().filter(notification -> notification.alert().isSelfReport()).toList();
   }
 
   /** Sets whether this node's facts may be outdated. It then reports only on itself. */
@@ -285,19 +291,19 @@ public final class NotificationScheduler {
    * Returns which deaths wait because a recent message told of many in their group or on their
    * machine. The deadlines of slow clients are spread over their interval.
    */
-  private Predicate<Notification> restOfWave(List<Notification> pending, long nowMillis) {
+  private Predicate<Notification> restOfBurst(List<Notification> pending, long nowMillis) {
     record Heard(String cause, long atMillis) {}
     Map<Heard, Integer> heard = new HashMap<>();
     Map<String, Integer> unheard = new HashMap<>();
-    for (Notification notice : pending) {
-      Delivered before = told.get(episode(notice.alert()));
-      for (String cause : causes(notice.alert())) {
+    for (Notification notification : pending) {
+      Delivered before = told.get(episode(notification.alert()));
+      for (String cause : causes(notification.alert())) {
         if (Objects.requireNonNull(before).news() == Update.OPENED
-            && Math.abs(nowMillis - before.atMillis()) < WAVE_MILLIS_MAX) {
+            && Math.abs(nowMillis - before.atMillis()) < BURST_MILLIS_MAX) {
           heard.merge(new Heard(cause, before.atMillis()), before.count(), Integer::sum);
         }
-        if (notice.news() == Update.OPENED) {
-          unheard.merge(cause, notice.alert().count(), Integer::sum);
+        if (notification.news() == Update.OPENED) {
+          unheard.merge(cause, notification.alert().count(), Integer::sum);
         }
       }
     }
@@ -305,15 +311,16 @@ public final class NotificationScheduler {
     unheard
         .keySet()
         .retainAll(heard.keySet().stream().map(Heard::cause).collect(Collectors.toSet()));
-    waves.keySet().retainAll(unheard.keySet());
-    unheard.forEach((cause, size) -> waves.merge(cause, new Burst(size, nowMillis), Burst::then));
-    return notice ->
-        notice.news() == Update.OPENED
-            && causes(notice.alert()).stream()
-                .map(waves::get)
+    bursts.keySet().retainAll(unheard.keySet());
+    unheard.forEach((cause, size) -> bursts.merge(cause, new Burst(size, nowMillis), Burst::then));
+    return notification ->
+        notification.news() == Update.OPENED
+            && causes(notification.alert()).stream()
+                .map(bursts::get)
                 .anyMatch(
-                    wave ->
-                        wave != null && Math.abs(nowMillis - wave.grewMillis) < WAVE_QUIET_MILLIS);
+                    burst ->
+                        burst != null
+                            && Math.abs(nowMillis - burst.grewMillis) < BURST_QUIET_MILLIS);
   }
 
   /** Returns what the clients of an alert may have failed together with. */
@@ -378,7 +385,8 @@ public final class NotificationScheduler {
       return null;
     } else if (before.news() == Update.MISSED && (isMuted || alert.basis() == Basis.UNCONFIRMED)) {
       if (!alert.isOpen() && isMirror && !isMuted) {
-        // A cut-off node may have sent it just before a crash. A mirror ignores an unknown end.
+        // A cut-off node may have sent it just before a crash. An Alertmanager ignores an unknown
+        // end.
         return Update.CLOSED;
       } else if (!alert.isOpen()) {
         remember(Update.CLOSED, alert, nowMillis);
@@ -427,14 +435,14 @@ public final class NotificationScheduler {
       return false;
     }
     long sinceMillis = shrunkAtMillis.computeIfAbsent(episode(alert), first -> nowMillis);
-    return nowMillis - sinceMillis >= WAVE_MILLIS_MAX;
+    return nowMillis - sinceMillis >= BURST_MILLIS_MAX;
   }
 
-  private boolean isDue(Notification notice, long nowMillis) {
-    if (notice.news() != Update.REPEATED) {
+  private boolean isDue(Notification notification, long nowMillis) {
+    if (notification.news() != Update.REPEATED) {
       return true;
     }
-    long episode = episode(notice.alert());
+    long episode = episode(notification.alert());
     return isMirror
         ? !repeated.contains(episode)
         : remindMillis > 0
@@ -443,18 +451,20 @@ public final class NotificationScheduler {
 
   /** Records that the receiver accepted the last message. */
   public void onAccepted(long nowMillis) {
-    for (Notification notice : sending == null ? List.<Notification>of() : sending) {
+    for (Notification notification : sending == null ? List.<Notification>of() : sending) {
       if (isMirror) {
-        repeated.add(episode(notice.alert()));
+        repeated.add(episode(notification.alert()));
       }
-      if (notice.alert().kind() == Alert.Kind.BLIND) {
-        toldOverdue.put(episode(notice.alert()), notice.alert().members());
+      if (notification.alert().kind() == Alert.Kind.BLIND) {
+        toldOverdue.put(episode(notification.alert()), notification.alert().members());
       }
-      // A mirror's repeats leave the state as it is, so that nobody has to store it again. But
-      // those of a cut-off node may reopen what the others have closed.
-      if (!isMirror || isCutOff || notice.news() != Update.REPEATED) {
+      // An Alertmanager's repeats leave the state as it is, so that nobody has to store it again.
+      // But those of a cut-off node may reopen what the others have closed.
+      if (!isMirror || isCutOff || notification.news() != Update.REPEATED) {
         remember(
-            notice.alert().isOpen() ? notice.news() : Update.CLOSED, notice.alert(), nowMillis);
+            notification.alert().isOpen() ? notification.news() : Update.CLOSED,
+            notification.alert(),
+            nowMillis);
       }
     }
     if (!isMirror) {
@@ -487,7 +497,7 @@ public final class NotificationScheduler {
     repeated.clear();
   }
 
-  /** Returns whether news is waiting that the receiver keeps refusing. */
+  /** Returns whether an update is waiting that the receiver keeps refusing. */
   public boolean isFailing() {
     return failures >= FAILURES_OF_A_PROBLEM;
   }
@@ -509,10 +519,12 @@ public final class NotificationScheduler {
    */
   public State state() {
     Map<Long, Delivered> heard = new HashMap<>(told);
-    for (Notification notice : sending == null || hasFailed ? List.<Notification>of() : sending) {
-      if (notice.news == Update.OPENED && notice.alert.basis() != Basis.CONFIRMED) {
+    for (Notification notification :
+        sending == null || hasFailed ? List.<Notification>of() : sending) {
+      if (notification.news == Update.OPENED && notification.alert.basis() != Basis.CONFIRMED) {
         heard.put(
-            episode(notice.alert), new Delivered(Update.MUTED, 0, 0, notice.alert.isWarning()));
+            episode(notification.alert),
+            new Delivered(Update.MUTED, 0, 0, notification.alert.isWarning()));
       }
     }
     return new State(Map.copyOf(heard), notBeforeMillis, acceptedAtMillis);

@@ -16,11 +16,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one shard, one node or all nodes find among their clients. A client is <i>watched</i> if an
- * alert already stands for it.
+ * The result of scanning one shard, one node or all nodes for failing clients. A client is
+ * <i>watched</i> if an alert already stands for it.
  *
  * @param failing the failing clients that are not watched, and that need an alert
- * @param watched the health of each watched client that is listed
+ * @param watched the health of each watched client that is registered
  * @param explanations by id, for the failing clients that were asked about, and a few new ones
  * @param members by group, the failing members of the groups that were asked about, and of managed
  *     groups with one that fails in place
@@ -47,7 +47,7 @@ public record ScanResult(
     }
 
     static Explanation of(ClientSpec client, String reason, byte[] payload, long overdueMillis) {
-      // In JSON, a control character takes six bytes, and the findings must fit into one message.
+      // In JSON, a control character takes six bytes, and the result must fit into one message.
       String details = PayloadText.readable(payload).replaceAll("[\\p{Cntrl}&&[^\\t\\n\\r]]", " ");
       return new Explanation(reason, details, client.zone(), client.machine(), overdueMillis);
     }
@@ -148,7 +148,7 @@ public record ScanResult(
     }
   }
 
-  /** Rejects missing values, since findings may come from another node. */
+  /** Rejects missing values, since a result may come from another node. */
   public ScanResult {
     failing = List.copyOf(failing);
     watched = Map.copyOf(watched);
@@ -170,7 +170,7 @@ public record ScanResult(
         List.of());
   }
 
-  /** Joins findings. Of a client that is moving between nodes, the worse health counts. */
+  /** Merges results. Of a client that is moving between nodes, the worse health counts. */
   public static ScanResult sum(List<ScanResult> parts) {
     List<FailureCounts.Count> failing = new ArrayList<>();
     Map<String, Health> watched = new HashMap<>();

@@ -66,7 +66,7 @@ final class SeverityRules {
       entry.why =
           new Explanation(AlertTable.AGAIN + entry.why.reason().replace(AlertTable.AGAIN, ""));
     }
-    // An outage that may yet become critical is told when that is clear.
+    // An outage that may still become critical waits until its severity is clear.
     if (entry.isRepeated
         && entry.isPending()
         && !entry.isExplained
@@ -85,7 +85,9 @@ final class SeverityRules {
     }
   }
 
-  /** A warning becomes critical after its patience, and the reverse takes as long as a relapse. */
+  /**
+   * A warning becomes critical after its pending time, and the reverse takes as long as a relapse.
+   */
   private void regrade(
       AlertEntry entry, boolean isCritical, long waitMillis, Input present, long nowMillis) {
     if (isCritical != entry.isWarning) {

@@ -45,11 +45,11 @@ public record BlindPeriod(
     OTHER_INPUTS,
     /** The datagram clients that have only registered. They may have missed the answer. */
     WITHOUT_FIRST_BEAT,
-    /** The clients whose records are not read yet. None of them is listed. */
+    /** The clients whose records are not read yet. None of them is registered. */
     UNLISTED
   }
 
-  /** Returns a period for one client's absence, whose cause ends now. */
+  /** Returns a period for one client's silence, whose cause ends now. */
   public static BlindPeriod ofOne(
       BlindCause cause, long fromNanos, long nowNanos, long returnNanos) {
     return new BlindPeriod(cause, Scope.ALL, fromNanos, nowNanos, nowNanos + returnNanos);

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The times in which one shard may not have heard its clients, and the inputs that begin them.
  * Nothing else delays a verdict. {@code Deadlines} reads this list, and so do the alerts through
- * {@code Shard.blindness}, so no delay goes untold. Use it only on the shard's thread.
+ * {@code Shard.blindness}, so no delay goes unreported. Use it only on the shard's thread.
  */
 public final class BlindPeriods {
   /** A shorter lag of reports is normal. */
@@ -50,7 +50,7 @@ public final class BlindPeriods {
   /** DNS and a JVM may each keep the old addresses of a restarted cluster for 30 s. */
   private static final long RESTART_NANOS = 60 * SECOND;
 
-  /** Time for a returning node to join the store, load its slots and forward beats. */
+  /** Time for a returning node to join the view store, load its slots and forward beats. */
   private static final long REJOIN_NANOS = 15 * SECOND;
 
   /** Dropping the oldest periods of a cause makes a verdict come earlier, never later. */
@@ -68,7 +68,7 @@ public final class BlindPeriods {
   /** The last time in which registrations were refused. It hides too little to count elsewhere. */
   private @Nullable BlindPeriod refusing;
 
-  /** These move with the time from which reports are missing, and go when the reports have come. */
+  /** The periods of late reports. They follow the lag, and are removed when the reports arrive. */
   private final List<BlindPeriod> late = new ArrayList<>();
 
   /** The last long ones of those. They delay no verdict, but make the time of a report unsure. */
@@ -108,7 +108,7 @@ public final class BlindPeriods {
     this.stalledCloseNanos = lastEndNanos;
   }
 
-  /** Uses the counts of all shards of the node. Call it before the first client is listed. */
+  /** Uses the counts of all shards of the node. Call it before the first client is registered. */
   public void shareCounts(ServiceCounts counts) {
     services = counts;
   }
@@ -588,7 +588,7 @@ public final class BlindPeriods {
     return waitsPostponed.getOrDefault(cause, List.of());
   }
 
-  /** A client that has never been heard cannot have fallen silent with a crowd. */
+  /** A client that has never been heard cannot have been part of a mass failure. */
   private BlindTime ofUnheard(long fromNanos) {
     BlindTime time = new BlindTime();
     for (int i = 0; i < size(); i++) {

@@ -39,13 +39,16 @@ public final class BlindTime {
     periods.add(at, period);
   }
 
-  /** Drops the periods of crowds. Suspicions are what shows a crowd, so it delays only DEAD. */
+  /**
+   * Drops the periods of mass failures. SUSPECT verdicts reveal a mass failure, so it delays only
+   * DEAD.
+   */
   public BlindTime withoutMassFailures() {
     periods.removeIf(period -> period.cause() == BlindCause.CROWD);
     return this;
   }
 
-  /** Drops what the periods of crowds have after an instant. */
+  /** Cuts off the periods of mass failures at an instant. */
   public void endMassFailuresAt(long nanos) {
     periods.removeIf(it -> it.cause() == BlindCause.CROWD && it.fromNanos() - nanos >= 0);
     periods.replaceAll(it -> it.cause() == BlindCause.CROWD ? it.until(nanos) : it);
@@ -78,7 +81,8 @@ public final class BlindTime {
   public long nanosBetween(long fromNanos, long untilNanos) {
     long nanos = 0;
     long countedUntilNanos = fromNanos;
-    // A crowd that comes and goes must not hide a death, so all crowds together count as one.
+    // A mass failure that comes and goes must not hide a death, so all mass failures together count
+    // as one.
     long massFailureNanosLeft = BlindPeriods.MASS_FAILURE_NANOS;
     for (int i = 0; i < periods.size(); i++) {
       BlindPeriod period = periods.get(i);
@@ -161,7 +165,7 @@ public final class BlindTime {
   /**
    * Returns whether any period can have lost or delayed a beat.
    *
-   * @param isSilent whether the client has fallen silent, and so is one of any crowd
+   * @param isSilent whether the client has fallen silent, and so is part of any mass failure
    */
   public boolean hasDisturbedBeats(boolean isSilent) {
     for (int i = 0; i < periods.size(); i++) {

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cause that has kept a shard from judging for {@link BlindPeriods#ALERT_AFTER_NANOS}. People
- * must be told.
+ * A cause that has kept a shard from judging for {@link BlindPeriods#ALERT_AFTER_NANOS}. It needs
+ * an alert.
  *
  * @param cause why the shard cannot tell
  * @param postponed how many verdicts have waited that long, mainly for this cause

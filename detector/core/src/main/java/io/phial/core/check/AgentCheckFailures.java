@@ -24,21 +24,25 @@ public final class AgentCheckFailures {
   private final CheckedClients clients;
   private final IntToLongFunction lastArrivalNanos;
 
+  /** Creates an empty table, given a function from a row to its last arrival. */
   public AgentCheckFailures(CheckedClients clients, IntToLongFunction lastArrivalNanos) {
     this.clients = clients;
     this.lastArrivalNanos = lastArrivalNanos;
   }
 
+  /** Records a failed check, which applies until the client's next beat. */
   public void put(int row, FailedCheck check, boolean neverAnswered) {
     byId.put(clients.id(row), new Failure(check, lastArrivalNanos.applyAsLong(row), neverAnswered));
   }
 
+  /** Removes a client's failed check, if it has one. */
   public void remove(int row) {
     if (!byId.isEmpty()) {
       byId.remove(clients.id(row));
     }
   }
 
+  /** Returns whether a client fails its check and has never passed one. */
   public boolean neverAnswered(int row) {
     Failure failure = current(row);
     return failure != null && failure.neverAnswered();

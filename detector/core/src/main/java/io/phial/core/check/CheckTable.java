@@ -84,6 +84,7 @@ public final class CheckTable {
   private final Set<String> unsaved = new LinkedHashSet<>();
   private final ArrayDeque<String> toSweep = new ArrayDeque<>();
 
+  /** Creates an empty table that flushes failed checks to {@code history}, by client id. */
   public CheckTable(
       CheckedClients clients, ShardClock clock, BiConsumer<String, SavedChecks> history) {
     this.clients = clients;
@@ -241,7 +242,7 @@ public final class CheckTable {
     }
   }
 
-  /** Lists the failed checks of a service that is DEAD or LEFT from an instant on. */
+  /** Flushes the failed checks of a service that is DEAD or LEFT from an instant on. */
   public void onEnd(int row, long sinceNanos) {
     Entry entry = entry(row);
     if (entry != null) {
@@ -269,7 +270,7 @@ public final class CheckTable {
     }
   }
 
-  /** Looks after some services, and adds the ids of some whose states must be saved. */
+  /** Sweeps some services, and adds the ids of some whose states must be saved. */
   public void sweep(Collection<String> toSave) {
     if (toSweep.isEmpty()) {
       toSweep.addAll(byId.keySet());
@@ -303,6 +304,7 @@ public final class CheckTable {
     unsaved.clear();
   }
 
+  /** Returns the checks to save with a service's state, or null if none has failed lately. */
   public @Nullable SavedChecks saved(int row) {
     Entry entry = entry(row);
     return entry == null ? null : saved(entry);
@@ -339,6 +341,7 @@ public final class CheckTable {
     keep(clients.id(row), entry);
   }
 
+  /** Drops a service's checks, including those that are not saved yet. */
   public void remove(int row) {
     if (!byId.isEmpty()) {
       drop(clients.id(row));

@@ -58,6 +58,7 @@ public final class CheckWindow {
     }
   }
 
+  /** Returns the results of the last 64 checks. */
   public CheckResults results() {
     return results;
   }

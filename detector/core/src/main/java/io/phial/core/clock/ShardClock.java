@@ -32,6 +32,7 @@ public final class ShardClock {
   private long comparedNanos;
   private long lookedNanos;
 
+  /** Creates a clock that reports a tick more than {@code stallNanos} late as a stall. */
   public ShardClock(long tickNanos, long stallNanos, BlindPeriods blind, long nowNanos) {
     this.tickNanos = tickNanos;
     this.stallNanos = stallNanos;
@@ -64,6 +65,7 @@ public final class ShardClock {
     return true;
   }
 
+  /** Sets the wall clock, as a function from a monotonic instant to Unix milliseconds. */
   public void timeOfDay(LongUnaryOperator epochMillisAt) {
     timeOfDay = epochMillisAt;
     comparedNanos = nowNanos;

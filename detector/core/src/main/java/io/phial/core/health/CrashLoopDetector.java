@@ -20,7 +20,7 @@ final class CrashLoopDetector {
   static final int ENTRIES_MAX = 4096;
   private static final int CRASHES_MIN = 3;
 
-  private record Crashes(long count, long run, long lastNanos, boolean isCertain) {}
+  private record Crashes(long count, long incarnation, long lastNanos, boolean isCertain) {}
 
   /** Ordered by the latest crash, so a full table drops the steadiest of the largest tenant. */
   private final Map<String, Crashes> byId = new LinkedHashMap<>();
@@ -33,12 +33,13 @@ final class CrashLoopDetector {
   }
 
   /**
-   * Notes that a run of a client has ended without a goodbye.
+   * Notes that an incarnation of a client has ended without a goodbye.
    *
-   * @param run any number that tells this run from the one before, so that it counts once
+   * @param incarnation any number that tells this incarnation from the one before, so that it
+   *     counts once
    */
-  void onCrash(String id, long run, long nowNanos) {
-    add(id, run, nowNanos, true);
+  void onCrash(String id, long incarnation, long nowNanos) {
+    add(id, incarnation, nowNanos, true);
   }
 
   /** Notes a lost connection. Without an incarnation, that is the only trace of a restart. */
@@ -46,13 +47,14 @@ final class CrashLoopDetector {
     add(id, atNanos, nowNanos, false);
   }
 
-  private void add(String id, long run, long nowNanos, boolean isCertain) {
+  private void add(String id, long incarnation, long nowNanos, boolean isCertain) {
     Crashes before = byId.get(id);
-    if (before != null && before.run == run) {
+    if (before != null && before.incarnation == incarnation) {
       return;
     }
     byId.remove(id);
-    byId.put(id, new Crashes(before == null ? 1 : before.count + 1, run, nowNanos, isCertain));
+    byId.put(
+        id, new Crashes(before == null ? 1 : before.count + 1, incarnation, nowNanos, isCertain));
     if (byId.size() > ENTRIES_MAX) {
       // In batches, because the choice looks at all entries.
       int kept = ENTRIES_MAX * 3 / 4;
@@ -62,7 +64,7 @@ final class CrashLoopDetector {
     }
   }
 
-  /** Forgets the crashes of a client that has ended a run in order. */
+  /** Forgets the crashes of a client that has stopped cleanly. */
   void forget(String id) {
     byId.remove(id);
   }
@@ -76,7 +78,7 @@ final class CrashLoopDetector {
             looping().filter(isHere).toList(), ClientIds::tenant, HealthEvaluator.RESTARTING_MAX);
   }
 
-  /** Returns all clients that keep restarting. Some may no longer be listed. */
+  /** Returns all clients that keep restarting. Some may no longer be registered. */
   Stream<String> looping() {
     return byId.keySet().stream().filter(this::isLooping);
   }

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides the {@link Health} of one shard's clients. Its host passes on what the owner tells it,
+ * Decides the {@link Health} of one shard's clients. The node passes on what the owner tells it,
  * through the methods that begin with {@code on}. Shard thread only, except for {@link
  * #restarting}.
  */
@@ -48,7 +48,7 @@ public final class HealthEvaluator {
   private final Function<String, byte[]> payloads;
   private final CrashLoopDetector crashLoops;
 
-  // Each has at most one entry for a listed client.
+  // Each has at most one entry for a registered client.
   private final Map<String, FailedChecks> failedChecks = new HashMap<>();
   private final Map<String, Long> awaySinceNanos = new HashMap<>();
 
@@ -193,7 +193,9 @@ public final class HealthEvaluator {
     return expected;
   }
 
-  /** Returns whether a minimum covers a client, or did when it died. Its end is then no news. */
+  /**
+   * Returns whether a minimum covers a client, or did when it died. Its end then needs no alert.
+   */
   public boolean isOrDiedAsMember(String id) {
     return expected.hasMinimum(id) || diedAsMembers.contains(id);
   }
@@ -259,12 +261,12 @@ public final class HealthEvaluator {
     crashLoops.onCrash(id, beats, nowNanos);
   }
 
-  /** Notes that a client has announced a silence, and so has ended a run in order. */
+  /** Notes that a client has announced a silence, and so has stopped cleanly. */
   public void onQuiet(String id) {
     crashLoops.forget(id);
   }
 
-  /** Notes that the agent of a listed client has reported a failed check. */
+  /** Notes that the agent of a registered client has reported a failed check. */
   public void onFailedCheck(String id, long nowNanos) {
     FailedChecks before = failedChecks.get(id);
     failedChecks.put(id, new FailedChecks(before == null ? nowNanos : before.firstNanos, nowNanos));

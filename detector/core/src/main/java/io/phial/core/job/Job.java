@@ -85,6 +85,7 @@ public final class Job {
     forgetNextRun();
   }
 
+  /** Records when the access node read the job's latest report. */
   public void onReport(long readAtNanos) {
     readNanos = readAtNanos;
     hasReported = true;
@@ -160,6 +161,7 @@ public final class Job {
     nextEpochMillis = 0;
   }
 
+  /** Returns whether the job can be late: it is running, or has a schedule. */
   public boolean hasDeadline() {
     return isRunning || intervalNanos > 0;
   }

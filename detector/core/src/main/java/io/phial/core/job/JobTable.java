@@ -26,6 +26,7 @@ public final class JobTable {
 
   private Map<String, Schedule> expected = Map.of();
 
+  /** Creates an empty table. */
   public JobTable() {}
 
   /** Sets the schedules that operators expect, by id. */
@@ -33,10 +34,12 @@ public final class JobTable {
     expected = schedules;
   }
 
+  /** Returns whether an operator has given any id a schedule. */
   public boolean isAnyExpected() {
     return !expected.isEmpty();
   }
 
+  /** Returns the schedule that an operator has given an id, or null. */
   public @Nullable Schedule expectedSchedule(String id) {
     return expected.get(id);
   }
@@ -52,6 +55,7 @@ public final class JobTable {
     return jobs.size();
   }
 
+  /** Returns the rows of the jobs that pass a test, which gets each job and its row. */
   public int[] rows(BiPredicate<Job, Integer> isWanted) {
     return jobs.entrySet().stream()
         .filter(it -> isWanted.test(it.getValue(), it.getKey()))
@@ -77,6 +81,7 @@ public final class JobTable {
     return rows.get(row);
   }
 
+  /** Returns the job in a row, or null if the row has none. */
   public @Nullable Job of(int row) {
     return contains(row) ? jobs.get(row) : null;
   }
@@ -92,6 +97,7 @@ public final class JobTable {
         .withRuns(job.cron, spec.runNanosMax() > 0 ? spec.runNanosMax() : job.runNanosMax);
   }
 
+  /** Adds or updates a row's job, or removes it if the spec is a service's. */
   public void declare(int row, ClientSpec spec) {
     if (!spec.isJob()) {
       remove(row);
@@ -113,6 +119,7 @@ public final class JobTable {
     unsaved.add(row);
   }
 
+  /** Follows a client that has moved to another row. */
   public void moved(int from, int to) {
     if (contains(from)) {
       rows.clear(from);
@@ -124,6 +131,7 @@ public final class JobTable {
     }
   }
 
+  /** Removes a row's job, if it has one. */
   public void remove(int row) {
     if (contains(row)) {
       rows.clear(row);

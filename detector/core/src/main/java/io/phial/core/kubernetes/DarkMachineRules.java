@@ -72,7 +72,8 @@ public final class DarkMachineRules {
    *
    * @param overdueMillis the time since the first missing beat was due. A machine can renew its
    *     lease and go dark between two beats, so the last beat itself would give false vetoes
-   * @param mayBeCutOff whether the agent is part of a crowd, or the list of agents is partial
+   * @param mayBeCutOff whether the agent is part of a mass failure, or the list of agents is
+   *     partial
    */
   public static Lease judge(long leaseAgeMillis, long overdueMillis, boolean mayBeCutOff) {
     if (leaseAgeMillis >= WINDOW_MILLIS) {

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which sick pods may leave their Service. Like Envoy's {@code max_ejection_percent}, it
+ * Limits how many sick pods may leave their Service. Like Envoy's {@code max_ejection_percent}, it
  * limits that to half of a group, so a fault that all pods share cannot empty it. Not thread-safe.
  *
  * <p>It needs no stored state. A sick pod asks every second, and each answer applies the limit
@@ -130,7 +130,8 @@ public final class EjectionLimiter {
     long ahead = others.stream().filter(it -> order.compare(it, asker) < 0).count();
     long place =
         asker.isOut() ? ahead : Math.max(ahead, others.stream().filter(Sick::isOut).count());
-    // Not every pod that is heard gets traffic: it may be unready, or belong to a namesake.
+    // Not every pod that is heard gets traffic: it may be unready, or belong to another workload of
+    // the same name.
     long staying = asker.isOut() ? group.ready : ready(others, group, nowNanos) - 1;
     boolean hasRoom = place < size / 2 && (group.ready < 0 || place < staying);
     return hasRoom ? "" : "at most half of a group may be ejected";

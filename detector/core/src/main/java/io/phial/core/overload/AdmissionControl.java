@@ -35,16 +35,16 @@ public final class AdmissionControl {
   /** The rise in a step of an idle node. It shrinks as the age nears the target. */
   private static final double RISE = 0.3;
 
-  /** The age answers a second late. A steeper fall would leave the node idle after each peak. */
+  /** The age reacts a second late. A steeper fall would leave the node idle after each peak. */
   private static final double FALL = 0.92;
 
   /** The recent best rate is forgotten by half in about 20 s. */
   private static final double FORGET = 0.99;
 
-  /** The permits that a calm node has in stock. */
+  /** The burst of permits that an idle node allows. */
   static final int STOCK = 1_000;
 
-  /** The reserve for light tenants, and the stock of a node that is behind. */
+  /** The reserve for light tenants, and the burst of a node that is behind. */
   static final int RESERVE = STOCK / 10;
 
   /** Refusing a connection or a request costs about as much as serving it, so these have more. */
@@ -91,7 +91,7 @@ public final class AdmissionControl {
   private long returnNanos;
 
   /**
-   * Creates it with a full stock.
+   * Creates it with all permits available.
    *
    * @param tenantsMax beyond this, the tenant that was seen least recently counts as light again
    */

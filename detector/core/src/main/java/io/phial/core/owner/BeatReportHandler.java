@@ -41,7 +41,9 @@ final class BeatReportHandler extends ReportHandler {
     this.durableReports = durableReports;
   }
 
-  /** Handles the reports of a listed client that are neither statements nor registrations. */
+  /**
+   * Handles the reports of a registered client that are neither durable reports nor registrations.
+   */
   Reply onSignOfLife(Delivery delivery, int row, long nowNanos) {
     Report report = delivery.report();
     if (report.from() instanceof Sender.Connected && !senders.isFromHolder(delivery, row)) {

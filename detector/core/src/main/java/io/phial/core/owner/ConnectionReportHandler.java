@@ -73,16 +73,16 @@ final class ConnectionReportHandler extends ReportHandler {
     }
     boolean wasConnected = known != null && known.transport() == Transport.TCP;
     // The last owner may have failed before it saved a new client or a restart. Nobody else would
-    // report that run.
+    // report that incarnation.
     boolean isNextIncarnation = known != null && spec.incarnation() > known.incarnation();
     boolean isUnsaved = known == null ? !mayBeKnown : isNextIncarnation && known.incarnation() != 0;
     boolean mustBeRecent = open.isRepeat() && !isUnsaved;
-    Priority gravity = !wasConnected || isRun ? Priority.CHANGE : Priority.BEAT;
+    Priority priority = !wasConnected || isRun ? Priority.CHANGE : Priority.BEAT;
     boolean isNews =
         nowNanos - delivery.earliestNanos() <= (mustBeRecent ? recentNanos : Report.AGE_NANOS_MAX)
-            && !senders.isOutdated(delivery, gravity, row, nowNanos);
+            && !senders.isOutdated(delivery, priority, row, nowNanos);
     // A connection that the client has not left speaks for it, however long it has been silent.
-    boolean isKept =
+    boolean isStillInUse =
         open.isRepeat()
             && wasConnected
             && (senders.holder(row) != null
@@ -94,7 +94,7 @@ final class ConnectionReportHandler extends ReportHandler {
       shard.onStillConnected(row, nowNanos);
     }
     Reply reply = Reply.APPLIED;
-    if (!isNews && !isKept) {
+    if (!isNews && !isStillInUse) {
       return open.isRepeat() ? Status.OUTDATED : SenderTracker.STALE;
     } else if (isRun) {
       boolean wasService = senders.isFromHolder(delivery, row) && !senders.isInRun(row);
@@ -138,7 +138,7 @@ final class ConnectionReportHandler extends ReportHandler {
         later != null
             ? later
             : senders.register(paced, open.details().caller(), mayBeKnown, nowNanos);
-    // A client that was listed before may still follow an interval from that time.
+    // A client that was registered before may still follow an interval from that time.
     boolean mayDiffer = open.isRepeat() && spec.terms().chosen() && spec.terms().follows();
     boolean isChosen = mayDiffer || paced.intervalNanos() != spec.intervalNanos();
     return full != null

@@ -27,14 +27,14 @@ final class DurableReportHandler extends ReportHandler {
   /** Handles a goodbye, or the failure of a service. */
   Reply onEnd(Delivery delivery, Report report, int row, long nowNanos) {
     Verdict end = report instanceof Report.Goodbye ? Verdict.LEFT : Verdict.DEAD;
-    Priority gravity = end == Verdict.DEAD ? Priority.FAILURE : Priority.CHANGE;
+    Priority priority = end == Verdict.DEAD ? Priority.FAILURE : Priority.CHANGE;
     if (senders.isFromReplaced(delivery, row)) {
       // After a stall, the other connection may be an earlier attempt of the same client.
       return delivery.waitedNanos() > StallDetector.STALL_NANOS ? Status.OUTDATED : Status.REPLACED;
     }
     // No run refutes an operator who has retired the job.
     boolean isOutdated =
-        !Owner.isRetirement(report) && senders.isOutdated(delivery, gravity, row, nowNanos);
+        !Owner.isRetirement(report) && senders.isOutdated(delivery, priority, row, nowNanos);
     if (senders.isFromHolder(delivery, row)) {
       shard.attach(row, null);
     }
@@ -45,7 +45,8 @@ final class DurableReportHandler extends ReportHandler {
     if (report instanceof Report.Failure failure) {
       if (failure.from() instanceof Sender.Named
           && (shard.verdict(row) == Verdict.LEFT || shard.hasNeverCome(row))) {
-        // A new run has failed before its first beat. Other protocols would have registered it.
+        // A new incarnation has failed before its first beat. Other protocols would have registered
+        // it.
         shard.onBeat(row, -1, nowNanos);
       }
       shard.onGone(row, sequence, failure.reason(), nowNanos);
@@ -58,7 +59,7 @@ final class DurableReportHandler extends ReportHandler {
       // A later datagram has refuted it.
       return Status.OUTDATED;
     }
-    precedence.onDurableReport(shard.id(row), delivery, gravity);
+    precedence.onDurableReport(shard.id(row), delivery, priority);
     return Reply.APPLIED;
   }
 

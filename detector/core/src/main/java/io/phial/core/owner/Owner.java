@@ -54,17 +54,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Judges the clients of one shard, in the slots that this node owns. It applies their reports,
- * publishes and saves their verdicts, and confirms their statements. Not thread-safe.
+ * publishes and saves their verdicts, and confirms their durable reports. Not thread-safe.
  */
 /*
- * A statement is confirmed when disks have it. It counts wherever and whenever those meet the
- * client's owner, so it does not matter whether this node still owns the slot by then.
+ * A durable report is confirmed once it is on disk. Any later owner reads it from there, so it does
+ * not matter whether this node still owns the slot by then.
  */
 public final class Owner {
   /** Each cleared client is saved, and beats wait meanwhile. */
   private static final int CLEARED_ROWS_MAX = 128;
 
-  /** Spoils any sum of slots. With 0, the others could cover all, and clients would count twice. */
+  /**
+   * Invalidates any sum of slots. With 0, the others could cover all, and clients would count
+   * twice.
+   */
   public static final int SLOTS_UNSURE = -(1 << 20);
 
   /**
@@ -146,7 +149,7 @@ public final class Owner {
     Reply.@Nullable Refused register(
         ClientSpec spec, Caller caller, boolean mayBeKnown, long nowNanos);
 
-    /** Runs a step that may list a client, or returns which quota forbids that. */
+    /** Runs a step that may register a client, or returns which quota forbids that. */
     default Reply.@Nullable Refused withinQuotas(
         ClientSpec spec, Caller caller, boolean mayBeKnown, Runnable list, long nowNanos) {
       list.run();
@@ -193,10 +196,10 @@ public final class Owner {
     /** A probed client has closed its port after this many beats. Each failed probe repeats it. */
     default void onPortClosed(String id, long beats, long nowNanos) {}
 
-    /** The agent of a listed client has reported a failed check. It repeats the report. */
+    /** The agent of a registered client has reported a failed check. It repeats the report. */
     default void onFailedCheck(String id, long nowNanos) {}
 
-    /** Adds the unlisted failed checks of a service to the history. */
+    /** Adds the unflushed failed checks of a service to the history. */
     default void publishFailedChecks(String id, SavedChecks checks) {}
 
     /** A client has announced a silence. */
@@ -205,10 +208,10 @@ public final class Owner {
     /** A full shard has dropped a DEAD job before its time. */
     default void onJobEvicted(String id) {}
 
-    /** A full shard cannot list a running or DEAD service that the disks have. */
+    /** A full shard cannot register a running or DEAD service that the disks have. */
     default void onNoRoom(String id) {}
 
-    /** A client is listed from a record. All that this node remembers of it is out of date. */
+    /** A client is registered from a record. All that this node remembers of it is out of date. */
     default void onRestored(ClientRecord record) {}
   }
 
@@ -222,7 +225,7 @@ public final class Owner {
      * Some disks have not answered. Reports are applied, but a client may be missing or outdated.
      */
     INCOMPLETE,
-    /** All its clients are listed. */
+    /** All its clients are registered. */
     OWNED
   }
 
@@ -242,13 +245,13 @@ public final class Owner {
   /** The last verdict of each service that is about to be saved. */
   private final Map<String, Event> events = new HashMap<>();
 
-  /** The {@link ServiceState#failure} of the listed services that have one. */
+  /** The {@link ServiceState#failure} of the registered services that have one. */
   private final Map<String, Long> failures = new HashMap<>();
 
-  /** The clients of the statements that are not yet on their way to the disks, by number. */
+  /** The clients of the durable reports that are not yet on their way to the disks, by number. */
   private final Map<Long, String> unsavedDurableReports = new LinkedHashMap<>();
 
-  /** The statements that wait for the disks, by number. */
+  /** The durable reports that wait for the disks, by number. */
   private final Map<Long, UnconfirmedReport> durableReports = new HashMap<>();
 
   private record UnconfirmedReport(Delivery delivery, Reply reply) {}
@@ -277,7 +280,7 @@ public final class Owner {
   private long lastDurableReport;
 
   /** The slots that are OWNED or INCOMPLETE, and the index of the last one in a checkpoint. */
-  private int[] listedSlots = {};
+  private int[] activeSlots = {};
 
   private int turn;
 
@@ -368,9 +371,9 @@ public final class Owner {
   }
 
   /**
-   * Whether a report starts a run that only this node would know until the fence ends. If the node
-   * pauses again before that, the next owner misses the run. A statement waits for the disks
-   * anyway.
+   * Whether a report starts an incarnation that only this node would know until the fence ends. If
+   * the node pauses again before that, the next owner misses the incarnation. A durable report
+   * waits for the disks anyway.
    */
   private boolean mayGetLost(Report report, long nowNanos) {
     boolean isFirstBeat =
@@ -460,7 +463,7 @@ public final class Owner {
     return report instanceof Report.Goodbye goodbye && goodbye.isRetirement();
   }
 
-  /** Whether a report is a statement whoever sends it. Any report of a job is one too. */
+  /** Whether a report must be made durable, whoever sends it. Any report of a job must be too. */
   static boolean isDurable(Report report) {
     return report instanceof Report.Goodbye
         || report instanceof Report.Failure
@@ -667,7 +670,7 @@ public final class Owner {
         && nowNanos - shard.blind().endOfWaitNanos(sinceNanos, waitNanos) >= 0;
   }
 
-  /** Lists a job at once, so that its record keeps the time from which its first run is due. */
+  /** Registers a job at once, so that its record keeps the time from which its first run is due. */
   private void expectJob(String id, Schedule schedule, long nowNanos) {
     int row = shard.rowOf(id);
     if (row != Shard.NONE) {
@@ -714,9 +717,9 @@ public final class Owner {
     return next;
   }
 
-  /** Answers the statement that was saved with this number. */
-  public void onSaved(long durableReport, boolean isKept) {
-    answerDurableReport(durableReport, isKept ? null : NOT_STORED);
+  /** Answers the durable report that was saved with this number. */
+  public void onSaved(long durableReport, boolean isDurable) {
+    answerDurableReport(durableReport, isDurable ? null : NOT_STORED);
   }
 
   private void answerDurableReport(long durableReport, @Nullable Reply instead) {
@@ -727,7 +730,8 @@ public final class Owner {
   }
 
   /**
-   * Whether other nodes may have listed clients of this one's slots, and their states are missing.
+   * Whether other nodes may have registered clients of this one's slots, and their states are
+   * missing.
    */
   private boolean mayLackStates(long nowNanos) {
     return isFenced(nowNanos) || shard.blind().isRejoining(nowNanos) || actions.mayLackStates();
@@ -884,10 +888,10 @@ public final class Owner {
       Arrays.fill(timingsDueNanos, nowNanos);
     }
     BitSet due = new BitSet();
-    long room = 1 + (long) TIMINGS_PER_ROUND * listedSlots.length / shard.size();
-    for (int i = 0; i < listedSlots.length && room > 0; i++) {
-      turn = turn + 1 < listedSlots.length ? turn + 1 : 0;
-      int slot = listedSlots[turn];
+    long room = 1 + (long) TIMINGS_PER_ROUND * activeSlots.length / shard.size();
+    for (int i = 0; i < activeSlots.length && room > 0; i++) {
+      turn = turn + 1 < activeSlots.length ? turn + 1 : 0;
+      int slot = activeSlots[turn];
       if (nowNanos - timingsDueNanos[slot] >= 0) {
         timingsDueNanos[slot] = nowNanos + checkpointNanos;
         due.set(slot);
@@ -940,7 +944,8 @@ public final class Owner {
       return record;
     }
     if (record.verdict() == Verdict.ALIVE && !record.spec().isJob()) {
-      // A copy of the statement may still reach the next owner, and must not undo a later beat.
+      // A copy of the durable report may still reach the next owner, and must not undo a later
+      // beat.
       ageNanos = Math.min(ageNanos, shard.silenceNanos(row, nowNanos));
     }
     return record.with(record.verdict(), null, epochMillis - ageNanos / MILLI);
@@ -973,7 +978,7 @@ public final class Owner {
    */
   public int loadedSlots() {
     int unsure = shard.size() == 0 ? 0 : SLOTS_UNSURE;
-    return isLoading || actions.mayLackStates() ? unsure : listedSlots.length;
+    return isLoading || actions.mayLackStates() ? unsure : activeSlots.length;
   }
 
   /** Returns how many plain beats came for a foreign slot or found the queue full. */
@@ -996,7 +1001,7 @@ public final class Owner {
     boolean isIncomplete = Arrays.asList(slots).contains(SlotState.INCOMPLETE);
     isLoading = isIncomplete || Arrays.asList(slots).contains(SlotState.LOADING);
     shard.blind().loading(isLoading, isIncomplete, nowNanos);
-    listedSlots =
+    activeSlots =
         IntStream.range(0, Slots.COUNT)
             .filter(slot -> slots[slot] == SlotState.OWNED || slots[slot] == SlotState.INCOMPLETE)
             .toArray();
@@ -1028,7 +1033,7 @@ public final class Owner {
         row -> {
           if (isIn(lost, shard.id(row))) {
             if (!reports.runs.takeJobReports(shard.id(row)).isEmpty()) {
-              // These runs are lost. If the slot comes back, their repeats are news.
+              // These runs are lost. If the slot comes back, their repeats must count.
               precedence.forget(shard.id(row));
             }
             shard.drop(row);
@@ -1039,8 +1044,8 @@ public final class Owner {
   }
 
   /**
-   * A minority loses its store when it rejoins, and the timings with it. But its beats may refute a
-   * goodbye or an announced silence that the majority has, if they are clearly later.
+   * A minority loses its view store when it rejoins, and the timings with it. But its beats may
+   * refute a goodbye or an announced silence that the majority has, if they are clearly later.
    */
   private void saveLastBeat(int row, long nowNanos) {
     if (shard.verdict(row) == Verdict.ALIVE) {
@@ -1060,8 +1065,8 @@ public final class Owner {
   }
 
   /**
-   * Lists a job as the facts have it, in place of what is listed. That is no event: the node that
-   * changed the facts has published one.
+   * Registers a job as the facts have it, in place of its present state. That is no event: the node
+   * that changed the facts has published one.
    *
    * @param returnNanos gives the time that the job's next report needs to reach this node
    */
@@ -1100,8 +1105,8 @@ public final class Owner {
   }
 
   /**
-   * Lists a service as the disks have it, unless this owner knows a later version. That is no event
-   * either.
+   * Registers a service as the disks have it, unless this owner knows a later version. That is no
+   * event either.
    *
    * @param returnNanos gives the time that the service needs to reach this node
    */
@@ -1130,7 +1135,7 @@ public final class Owner {
   }
 
   /**
-   * Compares a stored state with a listed one. If only beats refute it, the disks must learn that.
+   * Compares a stored state with the shard's. If only beats refute it, the disks must learn that.
    */
   private boolean replaces(ServiceState state, int row, long nowNanos) {
     ClientRecord stored = state.record();
@@ -1143,7 +1148,8 @@ public final class Owner {
         && stored != null
         && !stored.isOver()
         && reports.connections.isEndOfSameIncarnation(row, stored.spec(), nowNanos)) {
-      // A run ends after its beats, even if this node has started with a clock that is behind.
+      // An incarnation ends after its beats, even if this node has started with a clock that is
+      // behind.
       shard.versions().onReport(row, actions.clockAt(nowNanos));
       changed.add(state.id());
       return false;
@@ -1231,7 +1237,7 @@ public final class Owner {
     }
   }
 
-  /** Lists a client, and returns its row unless the shard is full. */
+  /** Registers a client, and returns its row unless the shard is full. */
   private int restore(
       ClientRecord record, ToLongFunction<ClientRecord> returnNanos, long nowNanos) {
     long epochMillis = actions.epochMillisAt(nowNanos);

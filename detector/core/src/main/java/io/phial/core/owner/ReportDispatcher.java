@@ -13,7 +13,9 @@ import io.phial.protocol.Tickets;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
-/** Passes each report to the rule for its kind, and for the kind of its client. Not thread-safe. */
+/**
+ * Passes each report to the handler for its kind, and for the kind of its client. Not thread-safe.
+ */
 final class ReportDispatcher {
 
   final SenderTracker senders;
@@ -21,7 +23,7 @@ final class ReportDispatcher {
   final DurableReportHandler durableReports;
   final BeatReportHandler beats;
   final ConnectionReportHandler connections;
-  final ThirdPartyReportHandler witnesses;
+  final ThirdPartyReportHandler thirdParties;
   private final Shard shard;
   private final Owner.Actions actions;
 
@@ -40,7 +42,7 @@ final class ReportDispatcher {
     durableReports = new DurableReportHandler(senders, profiles);
     beats = new BeatReportHandler(senders, profiles, new SessionAllocator(random), durableReports);
     connections = new ConnectionReportHandler(senders, runs);
-    witnesses = new ThirdPartyReportHandler(senders);
+    thirdParties = new ThirdPartyReportHandler(senders);
   }
 
   /** Returns the row of a report's client, or {@link Shard#NONE}. */
@@ -76,7 +78,7 @@ final class ReportDispatcher {
   Reply apply(Delivery delivery, int row, boolean mayBeKnown, long nowNanos) {
     Report report = delivery.report();
     boolean isJob = isJob(report.from(), row);
-    if (!isJob && isKeptFromProbe(report, row)) {
+    if (!isJob && isReservedForProbe(report, row)) {
       return report instanceof Report.BrokerMessage || report instanceof Report.Will
           ? Status.REPLACED
           : Reply.Refused.IS_PROBED;
@@ -99,16 +101,16 @@ final class ReportDispatcher {
     } else if (report instanceof Report.Register register) {
       return beats.onRegister(delivery, register, row, mayBeKnown, nowNanos);
     } else if (report instanceof Report.BrokerMessage message) {
-      return witnesses.onBrokerMessage(delivery, message, row, mayBeKnown, nowNanos);
+      return thirdParties.onBrokerMessage(delivery, message, row, mayBeKnown, nowNanos);
     } else if (report instanceof Report.Probed probed) {
-      return witnesses.onProbed(delivery, probed, row, nowNanos);
+      return thirdParties.onProbed(delivery, probed, row, nowNanos);
     } else if (report instanceof Report.ProbeFailed probe) {
-      return witnesses.onProbeFailed(probe, row, mayBeKnown, nowNanos);
+      return thirdParties.onProbeFailed(probe, row, mayBeKnown, nowNanos);
     } else if (row == Shard.NONE) {
-      // Without the record, "no such client" might be wrong, and the statement would be lost.
+      // Without the record, "no such client" might be wrong, and the durable report would be lost.
       return mayBeKnown && Owner.isDurable(report) ? Status.NOT_NOW : Status.UNKNOWN;
     } else if (report instanceof Report.Will will) {
-      return witnesses.onWill(will, row, nowNanos);
+      return thirdParties.onWill(will, row, nowNanos);
     } else if (report instanceof Report.Closed closed) {
       return connections.onClosed(delivery, closed, row, nowNanos);
     } else if (report instanceof Report.Goodbye goodbye) {
@@ -121,7 +123,7 @@ final class ReportDispatcher {
     } else if (report instanceof Report.Failure) {
       return durableReports.onEnd(delivery, report, row, nowNanos);
     } else if (report instanceof Report.Checks checks) {
-      return witnesses.onChecks(delivery, checks, row, nowNanos);
+      return thirdParties.onChecks(delivery, checks, row, nowNanos);
     } else if (report instanceof Report.Quiet quiet) {
       return durableReports.onQuiet(delivery, quiet, row, nowNanos);
     }
@@ -129,7 +131,7 @@ final class ReportDispatcher {
   }
 
   /** Whether a client is saying something about an id of which only its probe may speak. */
-  private boolean isKeptFromProbe(Report report, int row) {
+  private boolean isReservedForProbe(Report report, int row) {
     boolean isProbed =
         report.from() instanceof Sender.Named named
             ? shard.probed().isExpected(named.id())
@@ -139,7 +141,7 @@ final class ReportDispatcher {
     return isProbed && !(report instanceof Report.Probed) && !Owner.isRetirement(report);
   }
 
-  /** Whether a report is about a job. An expected one may not be listed yet. */
+  /** Whether a report is about a job. An expected one may not be registered yet. */
   private boolean isJob(Sender from, int row) {
     if (row != Shard.NONE && shard.jobs().contains(row) && shard.verdict(row) != Verdict.LEFT) {
       return true;
@@ -173,7 +175,7 @@ final class ReportDispatcher {
     } else if (isOnlyForServices(report)) {
       return Reply.Refused.IS_JOB;
     } else if (row == Shard.NONE || !shard.jobs().contains(row)) {
-      // The owner is about to list the expected job.
+      // The owner is about to register the expected job.
       return Status.NOT_NOW;
     } else if (report instanceof Report.DeclaredBeat beat) {
       return runs.onBeatOfJob(delivery, beat, row, nowNanos);
@@ -184,8 +186,8 @@ final class ReportDispatcher {
     } else if (report instanceof Report.Failure failure) {
       return runs.onFailureOfJob(delivery, failure, row, nowNanos);
     } else if (report instanceof Report.Goodbye goodbye && goodbye.from() instanceof Sender.Named) {
-      boolean isKept = !goodbye.isRetirement() && shard.runs().isExpected(row);
-      return isKept
+      boolean isRefused = !goodbye.isRetirement() && shard.runs().isExpected(row);
+      return isRefused
           ? Reply.Refused.IS_EXPECTED_JOB
           : durableReports.onEnd(delivery, report, row, nowNanos);
     } else if (!senders.isFromHolder(delivery, row) || !senders.isInRun(row)) {

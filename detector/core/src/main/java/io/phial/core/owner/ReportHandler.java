@@ -3,7 +3,7 @@ package io.phial.core.owner;
 import io.phial.core.shard.Shard;
 import java.util.Set;
 
-/** What the rules for each kind of report work on. {@link ReportDispatcher} picks the rule. */
+/** The base of the handlers for each kind of report. {@link ReportDispatcher} picks the handler. */
 abstract class ReportHandler {
   final Shard shard;
   final ReportPrecedence precedence;

@@ -15,8 +15,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a report is old news. Reports about one client reach its owner through several
- * nodes, and any of them may have stalled. It remembers the statements and deaths of the last
+ * Decides whether a report is outdated. Reports about one client reach its owner through several
+ * nodes, and any of them may have stalled. It remembers the durable reports and deaths of the last
  * minute, because no report is older. Not thread-safe.
  */
 final class ReportPrecedence {
@@ -25,7 +25,7 @@ final class ReportPrecedence {
 
   private static final int ENTRIES_MAX = 1 << 15;
 
-  /** How bad it is to lose a report. The gravest comes last. */
+  /** How bad it is to lose a report. The highest priority comes last. */
   enum Priority {
     /** The next beat makes up for it. */
     BEAT,
@@ -46,17 +46,17 @@ final class ReportPrecedence {
   }
 
   /**
-   * A statement, or a death by silence.
+   * A durable report, or a death by silence.
    *
-   * @param source the statement's connection or session, whose reports are in order; or null
-   * @param gravity null for a death, which any report but an old beat may end
-   * @param origin the node that read the statement; empty if unknown
-   * @param earliestNanos the earliest time at which the statement may have been sent
+   * @param source the durable report's connection or session, whose reports are in order; or null
+   * @param priority null for a death, which any report but an old beat may end
+   * @param origin the node that read the durable report; empty if unknown
+   * @param earliestNanos the earliest time at which the durable report may have been sent
    */
   private record Entry(
       long atNanos,
       @Nullable Object source,
-      @Nullable Priority gravity,
+      @Nullable Priority priority,
       String origin,
       long earliestNanos) {
     Entry(long atNanos, boolean isDurable) {
@@ -74,18 +74,18 @@ final class ReportPrecedence {
   /** Stands in for the entries that did not fit. */
   private @Nullable Entry evicted;
 
-  void onDurableReport(String id, Delivery durableReport, Priority gravity) {
+  void onDurableReport(String id, Delivery durableReport, Priority priority) {
     put(
         id,
         new Entry(
             durableReport.readNanos(),
             source(durableReport),
-            gravity,
+            priority,
             durableReport.origin(),
             durableReport.earliestNanos()));
   }
 
-  /** Notes a statement that the previous owner applied. */
+  /** Notes a durable report that the previous owner applied. */
   void onRestored(String id, long atNanos) {
     put(id, new Entry(atNanos, true));
   }
@@ -107,7 +107,7 @@ final class ReportPrecedence {
     return endedNanos.containsKey(new Incarnation(id, incarnation));
   }
 
-  /** Forgets all statements and runs of a client. */
+  /** Forgets all durable reports and runs of a client. */
   void forget(String id) {
     entries.remove(id);
     endedNanos.keySet().removeIf(run -> run.id.equals(id));
@@ -135,39 +135,39 @@ final class ReportPrecedence {
   /**
    * The one comparison of reports. A report counts if it follows what the owner knows, because both
    * came over one connection or session, or because it was sent later. If both have waited in the
-   * same stall, the graver one wins. Any other is not confirmed, so its sender repeats it. It must
-   * not undo what another node has confirmed meanwhile, which may have been its own repeat.
+   * same stall, the higher priority wins. Any other is not confirmed, so its sender repeats it. It
+   * must not undo what another node has confirmed meanwhile, which may have been its own repeat.
    *
    * @param silenceNanos since the client's last beat or run, or {@code Shard.SILENCE_UNKNOWN}
-   * @param isBeating whether that beat is later than the client's last statement or death
+   * @param isBeating whether that beat is later than the client's last durable report or death
    * @param followsBeats whether the report has come the same way as that beat
    */
   boolean isOutdated(
       String id,
       Delivery report,
-      Priority gravity,
+      Priority priority,
       long silenceNanos,
       boolean isBeating,
       boolean followsBeats,
       long nowNanos) {
     Entry last = entries.getOrDefault(id, evicted);
-    boolean isBeat = gravity == Priority.BEAT;
+    boolean isBeat = priority == Priority.BEAT;
     boolean isOvertaken =
         !isBeat && !followsBeats && mayPredateBeat(report, silenceNanos, nowNanos);
     if (last == null
         || report.earliestNanos() - last.atNanos >= 0
         || (last.source != null && last.source.equals(source(report)))) {
       return isOvertaken;
-    } else if (last.gravity == null || isBeat) {
+    } else if (last.priority == null || isBeat) {
       return isOvertaken || (isBeat && !isBeating);
     }
     boolean isFromOtherStall =
         report.waitedNanos() > StallDetector.STALL_NANOS && !last.origin.equals(report.origin());
-    boolean isGraver =
-        gravity.compareTo(last.gravity) > 0
+    boolean hasHigherPriority =
+        priority.compareTo(last.priority) > 0
             && last.earliestNanos - report.earliestNanos() <= LATE_NANOS;
     return (isFromOtherStall && !(isBeating && followsBeats))
-        || (!isGraver && (isOvertaken || !isBeating));
+        || (!hasHigherPriority && (isOvertaken || !isBeating));
   }
 
   /** Whether a report may be older than a beat that arrived this long ago. */
@@ -176,22 +176,23 @@ final class ReportPrecedence {
   }
 
   /**
-   * Returns the time since a client's last statement, or -1 if it made none lately. A start that
-   * has waited counts from when it may have been sent, so it loses to a result at another node.
+   * Returns the time since a client's last durable report, or -1 if it made none lately. A start
+   * that has waited counts from when it may have been sent, so it loses to a result at another
+   * node.
    */
   long durableReportAgeNanos(String id, long nowNanos) {
     Entry entry = entries.get(id);
-    if (entry == null || entry.gravity == null) {
+    if (entry == null || entry.priority == null) {
       return -1;
     }
-    long atNanos = entry.gravity == Priority.START ? entry.earliestNanos : entry.atNanos;
+    long atNanos = entry.priority == Priority.START ? entry.earliestNanos : entry.atNanos;
     return Math.max(0, nowNanos - atNanos);
   }
 
-  /** Whether this is the last statement that a client's owner has accepted. */
+  /** Whether this is the last durable report that a client's owner has accepted. */
   boolean isLast(String id, Delivery delivery) {
     Entry last = entries.get(id);
-    return last != null && last.gravity != null && last.atNanos == delivery.readNanos();
+    return last != null && last.priority != null && last.atNanos == delivery.readNanos();
   }
 
   void expire(long nowNanos) {

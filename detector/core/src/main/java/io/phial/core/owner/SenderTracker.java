@@ -15,7 +15,9 @@ import io.phial.core.spec.ClientSpec;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Knows which sender speaks for each client, and so whether a report is news. Not thread-safe. */
+/**
+ * Tracks which sender speaks for each client, and so whether a report is current. Not thread-safe.
+ */
 final class SenderTracker {
   /**
    * The connection that speaks for a client. Attached to the client's row.
@@ -84,7 +86,7 @@ final class SenderTracker {
   }
 
   /** See {@link ReportPrecedence#isOutdated}. */
-  boolean isOutdated(Delivery delivery, Priority gravity, int row, long nowNanos) {
+  boolean isOutdated(Delivery delivery, Priority priority, int row, long nowNanos) {
     if (row == Shard.NONE) {
       return false;
     }
@@ -95,10 +97,10 @@ final class SenderTracker {
             ? shard.attachment(row) != OUTSIDE_SESSION
             : isFromHolder(delivery, row);
     return precedence.isOutdated(
-        shard.id(row), delivery, gravity, silenceNanos, isBeating, followsBeats, nowNanos);
+        shard.id(row), delivery, priority, silenceNanos, isBeating, followsBeats, nowNanos);
   }
 
-  /** Whether an announced silence is already over, and is old news as a plain beat too. */
+  /** Whether an announced silence is already over, and is outdated as a plain beat too. */
   boolean isSpentSilence(Delivery delivery, int millis, int row, long nowNanos) {
     return nowNanos - delivery.readNanos() >= millis * MILLI
         && isOutdated(delivery, Priority.BEAT, row, nowNanos);

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * Not thread-safe; use the {@link Router}'s thread or lock.
  */
 public final class Takeover {
-  /** A node that has not saved by then hangs, or cannot reach the store. */
+  /** A node that has not saved by then hangs, or cannot reach the view store. */
   private static final long HANDOVER_NANOS_MAX = 3 * SECOND;
 
   /** After this long, a failed read no longer keeps the slots' reports waiting. */
@@ -62,12 +62,12 @@ public final class Takeover {
      * Compares this node's rows with those of the others, and calls {@link #onJobs}. Then calls
      * {@link #onServices} for a few slots at a time, and last {@link #onReadEnded}.
      *
-     * @param isFirst false if the slots are listed already, so that they need no timings
+     * @param isFirst false if the slots are loaded already, so that they need no timings
      */
     void read(long load, BitSet slots, boolean isFirst);
 
     /**
-     * Waits until the shards have run their tasks and the store has their timings. Then calls
+     * Waits until the shards have run their tasks and the view store has their timings. Then calls
      * {@link #onHandedOver}.
      */
     void handOver(Delivery request);
@@ -122,7 +122,7 @@ public final class Takeover {
     /** For how long the slots' owners had been silent; 0 unless all have died or keep pausing. */
     long outageNanos;
 
-    /** False if the slots' clients are listed, and other nodes may have later states. */
+    /** False if the slots' clients are registered, and other nodes may have later states. */
     boolean isFirst = true;
 
     boolean hasJobs;
@@ -347,7 +347,7 @@ public final class Takeover {
     }
   }
 
-  /** Lists the jobs of a load from the facts. */
+  /** Registers the jobs of a load from the facts. */
   public void onJobs(long number, Function<BitSet, List<String>> jobsInSlots) {
     Load load = loads.get(number);
     if (load != null && load.isFirst && !load.hasJobs) {
@@ -362,7 +362,7 @@ public final class Takeover {
     }
   }
 
-  /** Lists jobs again, if this node owns them, because other nodes have changed their facts. */
+  /** Registers jobs again, if this node owns them, because other nodes have changed their facts. */
   public void onJobsChanged(List<String> ids) {
     BitSet listed = (BitSet) owned.clone();
     loads.values().stream()
@@ -399,7 +399,9 @@ public final class Takeover {
         spreadNanos / SPREAD_RECORDS * Math.min(records, SPREAD_RECORDS));
   }
 
-  /** Lists the services of some slots of a load, and then applies the reports that have waited. */
+  /**
+   * Registers the services of some slots of a load, and then applies the reports that have waited.
+   */
   public void onServices(long number, Page page) {
     Load load = loads.get(number);
     if (load == null) {

@@ -83,9 +83,9 @@ final class ThirdPartyReportHandler extends ReportHandler {
   }
 
   /**
-   * Whether the broker may speak for a client: one that it has listed, or one that nothing watches.
-   * Phial cannot tell who published a message, so any other sender takes an id from the broker, and
-   * the broker takes none.
+   * Whether the broker may speak for a client: one that it has registered, or one that nothing
+   * watches. Phial cannot tell who published a message, so any other sender takes an id from the
+   * broker, and the broker takes none.
    */
   private boolean isOpenToBroker(int row) {
     return row == Shard.NONE || senders.isViaBroker(row) || senders.isStandIn(row);

@@ -85,15 +85,15 @@ public final class Placement {
 
   /**
    * Moves slots away from a node that is about to leave, starting with its worst draws. Each slot
-   * goes to the heir with the best draw that has room, preferably in another zone. It therefore
-   * does not move again when the node leaves. Other nodes keep their slots.
+   * goes to the successor with the best draw that has room, preferably in another zone. It
+   * therefore does not move again when the node leaves. Other nodes keep their slots.
    *
    * @param previous the current view
    * @param nodeId the leaving node; must be in the view
    * @param keep maximum number of slots it keeps, 0 to {@value Slots#COUNT}
    * @param successors nodes that may receive slots; ids outside the view are ignored
    * @return a view of the same nodes with the next epoch
-   * @throws IllegalArgumentException when the node is not in the view or there is no heir
+   * @throws IllegalArgumentException when the node is not in the view or there is no successor
    */
   public static View giveUp(View previous, String nodeId, int keep, Set<String> successors) {
     int giver = indexOf(previous.nodes(), nodeId);
@@ -118,7 +118,7 @@ public final class Placement {
     }
   }
 
-  /** Recomputes the load bounds as if the cluster consisted of the heirs only. */
+  /** Recomputes the load bounds as if the cluster consisted of the successors only. */
   private void boundSuccessors(int giver, int keep, Set<String> successors) {
     long capacity = 0;
     for (int n = 0; n < bounds.length; n++) {

@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
  * @param quietUntilEpochMillis end of the announced silence, or 0 if there is none
  * @param sequence the last sequence number in the client's session, 1 to 65535; 0 if unknown
  * @param last the last published verdict; null if it was only a registration, or there was no room
- * @param statedEpochMillis time of a recent statement, which older reports must not undo; or 0
+ * @param statedEpochMillis time of a recent durable report, which older reports must not undo; or 0
  * @param silenceMillis the part of a service's silence that its owners have observed. The next
  *     owner goes on counting it, and the rest of the time since the last beat is blind.
  * @param isExcused whether one interval of that silence is excused, because a beat may be lost
- * @param neverAnswered true if only failed checks have listed the client so far
+ * @param neverAnswered true if only failed checks have registered the client so far
  * @param startedEpochMillis the start of a job's run that has not ended, or 0
  * @param missedBeforeRun for a DEAD job whose run may yet take too long, the runs that it had
  *     missed before; otherwise -1
@@ -133,8 +133,8 @@ public record ClientRecord(
   }
 
   /**
-   * Returns how much longer a client that {@link #expires} stays listed. The retention counts from
-   * the verdict, or from now if the record lacks that.
+   * Returns how much longer a client that {@link #expires} stays registered. The retention counts
+   * from the verdict, or from now if the record lacks that.
    */
   public long retentionLeftNanos(long wholeNanos, long nowEpochMillis) {
     if (last == null || last.verdict() != verdict) {

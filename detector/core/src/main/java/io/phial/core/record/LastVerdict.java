@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param verdict the published verdict
  * @param evidence the evidence that decided it
  * @param reason its explanation; truncated to {@value #REASON_CHARS_MAX} characters
- * @param firstEpochMillis when the client was first listed, or 0 if that is unknown
+ * @param firstEpochMillis when the client was first registered, or 0 if that is unknown
  */
 public record LastVerdict(
     long atEpochMillis, Verdict verdict, Evidence evidence, String reason, long firstEpochMillis) {

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes the last verdict in a client record. Layout, sizes in bytes: time (8), time of the first
- * listing (8), verdict (1), evidence (1), length of the reason (2) and the reason in UTF-8.
+ * registration (8), verdict (1), evidence (1), length of the reason (2) and the reason in UTF-8.
  */
 final class LastVerdictCodec {
   private static final int FIXED_BYTES = 20;

@@ -45,7 +45,7 @@ public record SavedChecks(
    */
   public static final int LENGTH_MILLIS_MIN = 100;
 
-  /** Returns for how long each unlisted failure counts. */
+  /** Returns for how long each unflushed failure counts. */
   public int lengthMillis() {
     return Math.max(LENGTH_MILLIS_MIN, results.periodMillis());
   }

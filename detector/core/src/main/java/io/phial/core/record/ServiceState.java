@@ -4,9 +4,9 @@ import io.phial.Verdict;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What every disk keeps of a service. Of two states, the higher version wins.
+ * What every disk stores of a service. Of two states, the higher version wins.
  *
- * @param record null if the service is no longer listed
+ * @param record null if the service is no longer registered
  * @param version the logical clock of the service's last report, then the rank of the verdict.
  *     Silence never moves the clock, so a goodbye beats a DEAD that rests on older evidence.
  * @param failure the version of the last failure that it has reported, or 0. That failure stands

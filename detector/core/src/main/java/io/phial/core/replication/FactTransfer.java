@@ -52,7 +52,7 @@ public final class FactTransfer {
         > RowBatch.ROWS_MAX;
   }
 
-  /** Returns the span to fetch next, or null at the end of a round. */
+  /** Returns the range to fetch next, or null at the end of a round. */
   public @Nullable SequenceRange next() {
     return wanted.peek();
   }

@@ -24,9 +24,10 @@ import org.jspecify.annotations.Nullable;
  * that was replaced, removed or pruned. Thread-safe; no method does I/O.
  */
 /*
- * Nodes reconcile by the names of rows, as in van Renesse et al., "Efficient Reconciliation and Flow
- * Control for Anti-Entropy Protocols" (2008), section 3.2. A node that claims a span holds each row
- * of it that still counts, because all nodes agree on which of two rows replaces the other.
+ * Nodes reconcile by the names of rows, as in van Renesse et al., "Efficient Reconciliation and
+ * Flow Control for Anti-Entropy Protocols" (2008), section 3.2. A node that claims a range holds
+ * each row of it that still counts, because all nodes agree on which of two rows replaces the
+ * other.
  */
 public final class Replica {
   /** Runs and changes wait for at most this much other history in a transaction. */
@@ -253,7 +254,7 @@ public final class Replica {
     return ((digest * prime + range.stream()) * prime + range.first()) * prime + range.last();
   }
 
-  /** Returns the parts of some spans that this node has never had. */
+  /** Returns the parts of some ranges that this node has never had. */
   public synchronized List<SequenceRange> lacking(Collection<SequenceRange> ranges) {
     return held.lacking(ranges);
   }
@@ -292,7 +293,7 @@ public final class Replica {
     return unsavedBytes < unsavedBytesMax / 8;
   }
 
-  /** Returns the first part of a span that this node has, or null. */
+  /** Returns the first part of a range that this node has, or null. */
   public synchronized @Nullable SequenceRange firstHeld(SequenceRange wanted) {
     SequenceRange first = held.within(wanted).stream().findFirst().orElse(null);
     if (first == null || first.lane() == ReplicationLane.FACTS) {
@@ -303,13 +304,13 @@ public final class Replica {
     return waiting.first() == first.first() ? waiting : first.until(waiting.first() - 1);
   }
 
-  /** Returns the first page of a {@link #firstHeld} span, or null if only the disk has it. */
+  /** Returns the first page of a {@link #firstHeld} range, or null if only the disk has it. */
   public synchronized @Nullable RowBatch page(SequenceRange range, long nowNanos) {
     boolean isHere = range.lane() == ReplicationLane.FACTS || unsaved.lacking(range).isEmpty();
     return isHere ? page(range, in(rows, range).values(), nowNanos) : null;
   }
 
-  /** Returns the first page of a span, from more of its rows than fit or from all of them. */
+  /** Returns the first page of a range, from more of its rows than fit or from all of them. */
   public synchronized RowBatch page(SequenceRange range, Collection<Row> inOrder, long nowNanos) {
     List<Row> page = new ArrayList<>();
     long bytes = 0;
@@ -378,7 +379,7 @@ public final class Replica {
         .orElse(range.last());
   }
 
-  /** Returns what the disk will have of some streams, once it has these spans of them. */
+  /** Returns what the disk will have of some streams, once it has these ranges of them. */
   private List<SequenceRange> savedWith(List<SequenceRange> ranges) {
     Set<Long> streams = streamsOf(ranges);
     streams.addAll(streamsOf(discarded));
@@ -409,8 +410,8 @@ public final class Replica {
   }
 
   /**
-   * Returns the spans from which some node has dropped a removal. A node that lacks any of them may
-   * still have the fact that was removed, and must {@link #sweep}.
+   * Returns the ranges from which some node has dropped a removal. A node that lacks any of them
+   * may still have the fact that was removed, and must {@link #sweep}.
    */
   public synchronized List<SequenceRange> expired() {
     return expired.ranges();
@@ -422,8 +423,8 @@ public final class Replica {
   }
 
   /**
-   * Returns what to fetch from a node with these {@link #held} and {@link #expired} spans. Expired
-   * spans come last, so that they show a complete disk. A node that must sweep gives no states.
+   * Returns what to fetch from a node with these {@link #held} and {@link #expired} ranges. Expired
+   * ranges come last, so that they show a complete disk. A node that must sweep gives no states.
    */
   public synchronized List<SequenceRange> toFetch(
       List<SequenceRange> itsHeld, List<SequenceRange> itsExpired) {

@@ -1,8 +1,9 @@
 package io.phial.core.replication;
 
 /**
- * Each process numbers its rows in three streams, so that a flood of verdicts holds up nothing
- * else. The order gives the last two bits of a stream's id, and the order in which rows are copied.
+ * One of the streams in which rows are replicated. Each process numbers its rows in three streams,
+ * so that a flood of verdicts holds up nothing else. The order gives the last two bits of a
+ * stream's id, and the order in which rows are copied.
  */
 public enum ReplicationLane {
   /** The latest state of something. A newer row about the same thing replaces it. */

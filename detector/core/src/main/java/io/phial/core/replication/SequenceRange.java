@@ -2,14 +2,14 @@ package io.phial.core.replication;
 
 import static io.phial.common.Bounds.check;
 
-/** The rows of one stream from one number to another, both included. */
+/** A range of sequence numbers in one stream of rows, with both ends included. */
 public record SequenceRange(long stream, long first, long last) {
   /** Throws {@link IllegalArgumentException} unless it names at least one row. */
   public SequenceRange {
     check(first >= 1 && first <= last && last < 1L << 53, "span", "ascending from 1", first);
   }
 
-  /** Returns the span of one row. */
+  /** Returns the range of one row. */
   public static SequenceRange of(Row row) {
     return new SequenceRange(row.stream(), row.number(), row.number());
   }
@@ -19,7 +19,7 @@ public record SequenceRange(long stream, long first, long last) {
     return ReplicationLane.of(stream);
   }
 
-  /** Returns this span, cut off after a number. */
+  /** Returns this range, cut off after a number. */
   public SequenceRange until(long number) {
     return new SequenceRange(stream, first, number);
   }

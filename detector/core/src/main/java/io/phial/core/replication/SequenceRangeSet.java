@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A set of rows by their names, as ranges of numbers in each stream. Not thread-safe. */
+/** A set of rows, held as sequence ranges for each stream. Not thread-safe. */
 public final class SequenceRangeSet {
   private static final Comparator<Long> BY_LANE =
       Comparator.<Long, ReplicationLane>comparing(ReplicationLane::of)
@@ -16,14 +16,14 @@ public final class SequenceRangeSet {
   /** For each stream, the last number of each range by its first. */
   private final TreeMap<Long, TreeMap<Long, Long>> streams = new TreeMap<>(BY_LANE);
 
-  /** Returns a set of these spans. */
+  /** Returns a set of these ranges. */
   public static SequenceRangeSet of(Collection<SequenceRange> ranges) {
     SequenceRangeSet set = new SequenceRangeSet();
     ranges.forEach(set::add);
     return set;
   }
 
-  /** Adds the rows of a span. */
+  /** Adds the rows of a range. */
   public void add(SequenceRange range) {
     TreeMap<Long, Long> lastByFirst =
         streams.computeIfAbsent(range.stream(), none -> new TreeMap<>());
@@ -39,7 +39,7 @@ public final class SequenceRangeSet {
     lastByFirst.put(first, last);
   }
 
-  /** Removes the rows of a span. */
+  /** Removes the rows of a range. */
   public void remove(SequenceRange range) {
     TreeMap<Long, Long> lastByFirst = streams.get(range.stream());
     if (lastByFirst == null) {
@@ -76,7 +76,7 @@ public final class SequenceRangeSet {
     return found;
   }
 
-  /** Returns the parts of a span that this set has, in order. */
+  /** Returns the parts of a range that this set has, in order. */
   public List<SequenceRange> within(SequenceRange range) {
     return overlapping(range).stream()
         .map(
@@ -88,7 +88,7 @@ public final class SequenceRangeSet {
         .toList();
   }
 
-  /** Returns the parts of a span that this set lacks, in order. */
+  /** Returns the parts of a range that this set lacks, in order. */
   public List<SequenceRange> lacking(SequenceRange range) {
     List<SequenceRange> gaps = new ArrayList<>();
     long next = range.first();
@@ -104,7 +104,7 @@ public final class SequenceRangeSet {
     return gaps;
   }
 
-  /** Returns the parts of some spans that this set lacks. */
+  /** Returns the parts of some ranges that this set lacks. */
   public List<SequenceRange> lacking(Collection<SequenceRange> ranges) {
     return ranges.stream().flatMap(range -> lacking(range).stream()).toList();
   }

@@ -1,3 +1,6 @@
-/** The facts and the history that every node keeps, and how their copies merge. */
+/**
+ * The rows of the replicated store, which holds the facts and the history, and how their copies
+ * merge.
+ */
 @org.jspecify.annotations.NullMarked
 package io.phial.core.replication;

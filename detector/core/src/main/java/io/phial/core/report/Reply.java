@@ -6,7 +6,7 @@ public sealed interface Reply {
   Applied APPLIED = new Applied(0, 0);
 
   /**
-   * The report took effect. For a statement, it is also confirmed.
+   * The report took effect. For a durable report, it is also confirmed.
    *
    * @param session the session of a datagram client that registered, otherwise 0
    * @param intervalMillis the interval that the client should use, or 0 to keep its own
@@ -45,7 +45,7 @@ public sealed interface Reply {
       LIMIT,
       /** The owner may never have seen it. */
       UNDELIVERED,
-      /** It does not fit the kind of the listed client. */
+      /** It does not fit the kind of the registered client. */
       KIND
     }
 

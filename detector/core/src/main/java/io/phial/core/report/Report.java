@@ -11,8 +11,8 @@ import java.util.List;
  * One piece of evidence for a client's owner. Every protocol produces these and nothing else.
  * Immutable; callers must not modify a payload afterwards.
  *
- * <p>A plain beat may be lost, because the next one repairs it. A <i>statement</i> may not: the
- * access node keeps it until the owner has applied it and the store has it.
+ * <p>A plain beat may be lost, because the next one repairs it. A <i>durable report</i> may not:
+ * the access node retries it until the owner has applied it and made it durable.
  */
 public sealed interface Report {
   /** A report that is older than this is dropped, at its access node and at the owner. */
@@ -29,7 +29,7 @@ public sealed interface Report {
     return from().slot();
   }
 
-  /** Returns whether the access node keeps the report after its sender has stopped waiting. */
+  /** Returns whether the access node retries the report after its sender has stopped waiting. */
   default boolean isRetried() {
     return true;
   }
@@ -121,7 +121,7 @@ public sealed interface Report {
   }
 
   /**
-   * A step of a job's run, which lists the job if necessary. A statement.
+   * A step of a job's run, which registers the job if necessary. A durable report.
    *
    * @param spec with {@link ClientSpec#withSchedule}, or without a schedule to keep the job's. An
    *     incarnation names the run, so that a repeated step counts once.
@@ -203,7 +203,7 @@ public sealed interface Report {
   /** The client or its agent says that the program has failed. The reason may be empty. */
   record Failure(Sender from, String reason) implements Report {}
 
-  /** An agent's check failed. Lists the client if it is new. Not a beat. */
+  /** An agent's check failed. Registers the client if it is new. Not a beat. */
   record ProbeFailed(ClientSpec spec, Caller caller, FailedCheck check) implements Declaring {
 
     /** The next check repeats it. */
@@ -222,7 +222,7 @@ public sealed interface Report {
   }
 
   /**
-   * A node has probed a client, or has tried to. Lists the client if it is new.
+   * A node has probed a client, or has tried to. Registers the client if it is new.
    *
    * @param failures how many failed calls in a row make the client DEAD
    * @param ageMillis how long ago the call began
@@ -241,7 +241,7 @@ public sealed interface Report {
   /**
    * A client published a message at the MQTT broker.
    *
-   * @param mayRegister false if the message says nothing about a client that is not listed
+   * @param mayRegister false if the message says nothing about a client that is not registered
    */
   record BrokerMessage(ClientSpec spec, boolean mayRegister) implements Declaring {}
 
@@ -290,7 +290,8 @@ public sealed interface Report {
    *
    * @param agoNanos how long ago it may have begun
    * @param waitNanos for how long the clients that it has refused will still stay away
-   * @param ids at most {@link #IDS_MAX} of those. A listed client that has restarted is among them.
+   * @param ids at most {@link #IDS_MAX} of those. A registered client that has restarted is among
+   *     them.
    */
   record Shed(Input input, long agoNanos, long waitNanos, List<String> ids) implements ForNode {
     /** So many ids fit into one packet between nodes. */

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * then shrinks to one batch, and grows with each acknowledgement (slow start, RFC 5681, section
  * 3.1). A new route therefore loses nothing, and a slow peer gets less traffic.
  *
- * A packet counts only if it names the present run of both ends, so a recording is useless after a
- * restart. Both ends measure the offset of their clocks as NTP does (RFC 5905, section 8), which
- * gives each report an age without any agreement on the time of day.
+ * A packet counts only if it names the present incarnation of both ends, so a recording is useless
+ * after a restart. Both ends measure the offset of their clocks as NTP does (RFC 5905, section 8),
+ * which gives each report an age without any agreement on the time of day.
  */
 final class PeerStream {
   /** The pause between two ticks must not look like a lag. */
@@ -249,7 +249,7 @@ final class PeerStream {
       meet(packet.fromIncarnation(), nowNanos);
     }
     if (packet.toIncarnation() != incarnation) {
-      // Tell the peer which run to address.
+      // Tell the peer which incarnation to address.
       transmit(null, nowNanos);
     } else {
       onAcknowledged(packet.acknowledged(), nowNanos);
@@ -260,7 +260,7 @@ final class PeerStream {
 
   /**
    * Whether this packet may come from a restart of the peer with its clock set back. It could also
-   * be a recording, so it counts only while the run that we know is silent.
+   * be a recording, so it counts only while the incarnation that we know is silent.
    */
   boolean isFromLowerRestart(StreamPacket packet, long nowNanos) {
     return packet.fromIncarnation() < peerIncarnation

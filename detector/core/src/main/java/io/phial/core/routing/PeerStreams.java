@@ -157,7 +157,8 @@ final class PeerStreams implements PeerStream.Host {
 
   @Override
   public void onRestarted(String peer, boolean hasDelivered, long nowNanos) {
-    // After a partition, a late packet may name a run that has ended. No client was using that one.
+    // After a partition, a late packet may name an incarnation that has ended. No client was using
+    // that one.
     if (hasDelivered) {
       actions.onAccessNodeLost(peer);
     }

@@ -18,7 +18,7 @@ public class RoutedConnection {
   final long openedNanos;
   private volatile ClientSpec spec;
 
-  /** The place in the router's table, and a serial number above it. 0 before and after its life. */
+  /** The place in the router's table, and a serial number above it. 0 while it is not open. */
   volatile int number;
 
   private volatile int beatTime = NO_BEAT;

@@ -47,7 +47,7 @@ public final class Router {
   /** Call {@link #flush} at least this often, unless the router {@linkplain #isIdle is idle}. */
   public static final long TICK_NANOS = 50 * MILLI;
 
-  /** How long a report that is not kept waits for its answer. */
+  /** How long a report that is not retried waits for its answer. */
   public static final long ANSWER_NANOS = 2 * SECOND;
 
   /** The reply while the owner is unknown or does not answer. */
@@ -60,7 +60,7 @@ public final class Router {
   private static final Reply.Refused STARTING = new Reply.Refused(UNDELIVERED, "starting", 500);
 
   /**
-   * How long a kept report waits for its answer. That ends before its client stops repeating it.
+   * How long a retried report waits for its answer. That ends before its client stops repeating it.
    */
   public static final long CONFIRMATION_NANOS = ProtocolTimes.DURABLE_REPORT_NANOS * 4 / 5;
 
@@ -102,7 +102,7 @@ public final class Router {
     DROPPED,
     /** A full socket or queue has cost some reports. Their owner is told. */
     SHED,
-    /** A statement was given up without a confirmation. */
+    /** A durable report was given up without a confirmation. */
     ABANDONED,
     /** A stream made no progress for a second. */
     STALLED,
@@ -199,7 +199,7 @@ public final class Router {
     this.requestsMax = requestsMax;
     this.actions = actions;
     this.streams = new PeerStreams(selfId, firstIncarnation, queueBytesMax, this, actions);
-    // An answer to an earlier run of this node must not match a request of this one.
+    // An answer to an earlier incarnation of this node must not match a request of this one.
     this.lastRequest = firstIncarnation;
     this.shed = new ShedInputs(nowNanos);
     this.retryNanos = nowNanos;
@@ -217,7 +217,7 @@ public final class Router {
 
   /**
    * Stops routing until the next view, because this node was declared dead. Its clients have gone
-   * elsewhere meanwhile, so the requests that it kept would be old news.
+   * elsewhere meanwhile, so the requests that it kept would be outdated.
    */
   public void onOwnDeath(long nowNanos) {
     view = null;
@@ -334,7 +334,7 @@ public final class Router {
 
   /**
    * Sends a report and calls the handler once: with the owner's reply, or with a refusal after
-   * {@link #ANSWER_NANOS}. A report that {@linkplain Report#isRetried is kept} gets {@link
+   * {@link #ANSWER_NANOS}. A report that {@linkplain Report#isRetried is retried} gets {@link
    * #CONFIRMATION_NANOS}, and is still sent after that.
    */
   public void request(Report report, long waitedNanos, Consumer<Reply> handler, long nowNanos) {
@@ -370,7 +370,7 @@ public final class Router {
     }
   }
 
-  /** The last quarter is for statements. Silence or the next beat makes up for the others. */
+  /** The last quarter is for durable reports. Silence or the next beat makes up for the others. */
   private boolean isFull(Report report) {
     boolean isSpare =
         !report.isRetried()
@@ -604,7 +604,8 @@ public final class Router {
       }
       if (request.sentTo == null) {
         if (request.delivery.report() instanceof Report.Failure && !request.isHeld) {
-          // A new owner must know which run has failed, or the client's next try would revive it.
+          // A new owner must know which incarnation has failed, or the client's next try would
+          // revive it.
           repeatOpen(request.reopening, nowNanos);
         }
         transmit(request, nowNanos);
@@ -629,7 +630,7 @@ public final class Router {
     if (request.addressee != null) {
       return ageNanos >= CONFIRMATION_NANOS || !isRunning(request.addressee);
     }
-    // Only the present owner has heard enough to tell whether input from a stall is old news.
+    // Only the present owner has heard enough to tell whether input from a stall is outdated.
     boolean isSpent =
         delivery.waitedNanos() > StallDetector.STALL_NANOS
             && request.wasSent

@@ -40,7 +40,7 @@ final class ShedInputs {
                 Nanos.later(one.untilNanos, other.untilNanos)));
   }
 
-  /** If too many are untold, their owner must wait for all its datagram clients instead. */
+  /** If too many are unreported, their owner must wait for all its datagram clients instead. */
   void addRefused(String owner, String id, long untilNanos, long nowNanos) {
     var input = Report.Input.REGISTRATIONS;
     List<String> ids = refused.computeIfAbsent(new Key(owner, input), first -> new ArrayList<>());
@@ -52,7 +52,7 @@ final class ShedInputs {
   void tell(BiPredicate<String, Report.Shed> send, long nowNanos) {
     if (!untold.isEmpty() && nowNanos - toldNanos >= GAP_NANOS) {
       untold.entrySet().removeIf(it -> tell(it.getKey(), it.getValue(), send, nowNanos));
-      // A stream that had no room must not vouch for this time before it has told of it.
+      // A stream that was full must not advance its watermark until it has reported the drops.
       toldNanos = untold.isEmpty() ? nowNanos : toldNanos;
     }
   }

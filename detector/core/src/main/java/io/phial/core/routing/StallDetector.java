@@ -5,8 +5,8 @@ import static io.phial.common.Nanos.MILLI;
 import io.phial.protocol.ProtocolTimes;
 
 /**
- * Tells from the ticks of an event loop how long input may have waited in its sockets. One thread
- * ticks; any thread may ask.
+ * Detects stalls of an event loop from its ticks, and so how long input may have waited in its
+ * sockets. One thread ticks; any thread may ask.
  */
 public final class StallDetector {
   /** The longest time between ticks. */
@@ -24,7 +24,7 @@ public final class StallDetector {
   private volatile long tickNanos;
   private volatile Stall last;
 
-  /** Creates a watch that has seen no stall. */
+  /** Creates a detector that has seen no stall. */
   public StallDetector(long nowNanos) {
     tickNanos = nowNanos;
     last = new Stall(nowNanos, nowNanos, nowNanos - DRAIN_NANOS);

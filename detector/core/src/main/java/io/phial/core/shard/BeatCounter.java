@@ -24,7 +24,7 @@ final class BeatCounter {
    * @param flags the client's flags before the beat
    * @param judged whether the beat ends a gap that phi judged
    */
-  void onBeat(int row, int flags, boolean judged, RareRowFlags marks) {
+  void onBeat(int row, int flags, boolean judged, RareRowFlags rareFlags) {
     if (!judged || (flags & RowFlags.UNHEARD) != 0) {
       unjudged++;
       return;
@@ -34,9 +34,10 @@ final class BeatCounter {
       Verdict verdict = RowFlags.verdict(flags);
       // A DEAD client was SUSPECT first, so both verdicts were wrong.
       boolean suspected = verdict == Verdict.SUSPECT || verdict == Verdict.DEAD;
-      suspectsRefuted += suspected && !marks.suspectAtCeiling.get(row) ? 1 : 0;
-      deathsRefuted += verdict == Verdict.DEAD && !marks.deadAtCeiling.get(row) ? 1 : 0;
-      ceilingsRefuted += marks.suspectAtCeiling.get(row) || marks.deadAtCeiling.get(row) ? 1 : 0;
+      suspectsRefuted += suspected && !rareFlags.suspectAtCeiling.get(row) ? 1 : 0;
+      deathsRefuted += verdict == Verdict.DEAD && !rareFlags.deadAtCeiling.get(row) ? 1 : 0;
+      ceilingsRefuted +=
+          rareFlags.suspectAtCeiling.get(row) || rareFlags.deadAtCeiling.get(row) ? 1 : 0;
     }
   }
 

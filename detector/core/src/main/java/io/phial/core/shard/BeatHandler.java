@@ -21,7 +21,7 @@ final class BeatHandler {
   /** Stored when a client's last sequence number is unknown. */
   static final int UNKNOWN = 0;
 
-  /** So short a rest of a silence is not worth a write. */
+  /** If less than this remains of an announced silence, its early end is not worth a write. */
   private static final long FORGETTABLE_NANOS = 1_500_000_000L;
 
   private static final int SEQUENCE_MASK = 0xFFFF;
@@ -68,7 +68,7 @@ final class BeatHandler {
    * @param endsGap false if the beat says nothing about the accuracy of phi
    */
   void observe(int row, boolean endsGap) {
-    counter.onBeat(row, records.flags(row), endsGap && testsPhi(row), judge.marks());
+    counter.onBeat(row, records.flags(row), endsGap && testsPhi(row), judge.rareFlags());
     traces.onBeat(row);
   }
 
@@ -177,7 +177,7 @@ final class BeatHandler {
         && lateNanos < 0
         && !clock.isSettling()
         && !blind.isAnyAfter(lastNanos)
-        && clients.absenceIfAny(row) == null
+        && clients.silenceStateIfAny(row) == null
         && clients.timeoutGraceNanos(row) == 0) {
       page[at + RowStorage.COUNTERS] = counted(counters, sequence);
       counter.onUsualBeat(flags);
@@ -188,7 +188,7 @@ final class BeatHandler {
       return false;
     }
     page[at + RowStorage.COUNTERS] = counted(counters, sequence);
-    counter.onBeat(row, flags, testsPhi(row), judge.marks());
+    counter.onBeat(row, flags, testsPhi(row), judge.rareFlags());
     unusual(row, beats, quiet);
     return true;
   }
@@ -210,7 +210,7 @@ final class BeatHandler {
     long lastNanos = clients.lastArrivalNanos(row);
     return clock.isSettling()
         || clients.is(row, RowFlags.CLOSED | RowFlags.UNHEARD)
-        // These two only save time, when a node has least of it.
+        // These two checks are only shortcuts for an overloaded node.
         || blind.isAnyAfter(Scope.ALL, lastNanos)
         || blind.isAnyAfter(judge.deadlines().inputOf(row), lastNanos)
         || judge.deadlines().blindTime(row).hasDisturbedBeats(judge.verdict(row) != Verdict.ALIVE)
@@ -336,8 +336,8 @@ final class BeatHandler {
     }
     if (before != null) {
       heard(row, Evidence.BEAT, before);
-    } else if (clients.absenceIfAny(row) != null) {
-      judge.endAbsence(row);
+    } else if (clients.silenceStateIfAny(row) != null) {
+      judge.clearSilenceState(row);
     }
   }
 
@@ -396,7 +396,7 @@ final class BeatHandler {
       PhiModel.onQueued(page, at, nowNanos - Math.min(lateNanos, gap));
     } else if (isDisturbed(row) || (isDeclared && !isJudgedByPhi(row))) {
       PhiModel.onQueued(page, at, nowNanos);
-    } else if (pacing.isTelling(row)) {
+    } else if (pacing.hasPendingInterval(row)) {
       pacing.onBeat(row, beats, gap);
     } else if (isDeclared) {
       learn(row, beats);
@@ -419,12 +419,12 @@ final class BeatHandler {
     if (IntervalLearner.isSteady(count, gap, interval)) {
       return;
     }
-    IntervalLearner.Estimate lesson =
-        IntervalLearner.onGap(count, clients.telling(row), gap, interval);
-    records.flags(row, RowFlags.withCadence(records.flags(row), lesson.count()));
-    clients.telling(row, lesson.gap());
-    if (lesson.intervalNanos() > 0) {
-      judge.expect(row, lesson.intervalNanos());
+    IntervalLearner.Estimate estimate =
+        IntervalLearner.onGap(count, clients.candidateInterval(row), gap, interval);
+    records.flags(row, RowFlags.withCadence(records.flags(row), estimate.count()));
+    clients.candidateInterval(row, estimate.gap());
+    if (estimate.intervalNanos() > 0) {
+      judge.expect(row, estimate.intervalNanos());
     }
   }
 
@@ -436,7 +436,7 @@ final class BeatHandler {
   /** Marks the client ALIVE. If it has a new incarnation, the reason says that it restarted. */
   void heard(int row, Evidence evidence, ClientReasonText.Numbers before, boolean restarted) {
     Verdict verdict = judge.verdict(row);
-    judge.endAbsence(row);
+    judge.clearSilenceState(row);
     if (verdict == Verdict.ALIVE) {
       judge.arm(row);
       return;
@@ -483,8 +483,8 @@ final class BeatHandler {
     PhiModel.changeInterval(page, at, interval, clock.nowNanos() + quiet);
     heard(row, Evidence.BEAT, before);
     if (quiet > 0) {
-      clients.absence(row).isQuiet = true;
-      clients.absence(row).announcedNanos = clock.nowNanos();
+      clients.silenceState(row).isQuiet = true;
+      clients.silenceState(row).announcedNanos = clock.nowNanos();
     }
     return true;
   }

@@ -39,10 +39,13 @@ public final class BrokerMessageHandler {
   /** A pause within this share of the interval is regular. */
   static final double TOLERANCE = 0.1;
 
-  /** The interval shrinks to this share after {@link #MEMORY_INTERVALS} without a longer pause. */
+  /**
+   * The interval shrinks to this share after {@link #SHRINK_AFTER_INTERVALS} without a longer
+   * pause.
+   */
   private static final double SHRINK = 0.55;
 
-  private static final int MEMORY_INTERVALS = 16;
+  private static final int SHRINK_AFTER_INTERVALS = 16;
 
   /** The learner's state for a client that recently came back from DEAD. */
   private static final int REVIVED = IntervalLearner.KNOWN + 1;
@@ -244,7 +247,7 @@ public final class BrokerMessageHandler {
       return;
     }
     int count = RowFlags.cadence(records.flags(row)) + 1;
-    long longest = Math.max(gap, clients.telling(row) * MILLI);
+    long longest = Math.max(gap, clients.candidateInterval(row) * MILLI);
     boolean known = count == IntervalLearner.KNOWN;
     remember(row, count, known ? 0 : longest);
     judge.expect(row, known ? longest : Math.max(longest, ASSUMED_NANOS));
@@ -261,8 +264,10 @@ public final class BrokerMessageHandler {
       return;
     }
     long elapsed =
-        state == REVIVED || gap < SHRINK * interval ? clients.telling(row) * MILLI + gap : 0;
-    if (elapsed < MEMORY_INTERVALS * interval) {
+        state == REVIVED || gap < SHRINK * interval
+            ? clients.candidateInterval(row) * MILLI + gap
+            : 0;
+    if (elapsed < SHRINK_AFTER_INTERVALS * interval) {
       remember(row, state, elapsed);
       arrive(row, gap);
     } else {
@@ -274,6 +279,6 @@ public final class BrokerMessageHandler {
 
   private void remember(int row, int state, long nanos) {
     records.flags(row, RowFlags.withCadence(records.flags(row), state));
-    clients.telling(row, (int) (nanos / MILLI));
+    clients.candidateInterval(row, (int) (nanos / MILLI));
   }
 }

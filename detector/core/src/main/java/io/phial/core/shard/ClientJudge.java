@@ -40,7 +40,7 @@ final class ClientJudge {
   /** Less blind time is not worth mentioning in a reason. */
   private static final long MENTIONED_NANOS = 1_000_000_000L;
 
-  /** Time between checks whether a DEAD or LEFT client must stay listed. */
+  /** Time between checks whether a DEAD or LEFT client must stay registered. */
   private static final long EXPECTED_NANOS = 60_000_000_000L;
 
   /** A full shard looks at this many DEAD and LEFT rows before it drops a job. */
@@ -59,7 +59,7 @@ final class ClientJudge {
   private final BlindPeriods blind;
   private final Deadlines deadlines;
   private final ClientTraces traces;
-  private final RareRowFlags marks = new RareRowFlags();
+  private final RareRowFlags rareFlags = new RareRowFlags();
   private final Map<BlindCause, OverdueClients> overdue = new EnumMap<>(BlindCause.class);
   final ServiceStateVersions versions;
   private final int[] counts = new int[EnumCodes.VERDICT_COUNT];
@@ -111,8 +111,8 @@ final class ClientJudge {
     return checks;
   }
 
-  RareRowFlags marks() {
-    return marks;
+  RareRowFlags rareFlags() {
+    return rareFlags;
   }
 
   void recheck(int row, long inNanos) {
@@ -143,15 +143,16 @@ final class ClientJudge {
   /** Records a failed check. Its agent has found this node, so a restart explains nothing more. */
   void onFailedCheck(int row, FailedCheck check, boolean isNew) {
     probes.put(row, check, isNew || probes.neverAnswered(row));
-    SilenceState absence = clients.absenceIfAny(row);
-    if (absence != null && deadlines.isReturning(row) && !verdict(row).isOver()) {
+    SilenceState silenceState = clients.silenceStateIfAny(row);
+    if (silenceState != null && deadlines.isReturning(row) && !verdict(row).isOver()) {
       if (deadlines.blindTime(row).has(BlindCause.RESTART)) {
         // The agent was looking for the cluster, so only from now on does silence count.
-        long fromNanos = absence.period == null ? absence.backNanos : absence.period.fromNanos();
+        long fromNanos =
+            silenceState.period == null ? silenceState.backNanos : silenceState.period.fromNanos();
         fromNanos = Nanos.earlier(fromNanos, clock.nowNanos());
-        absence.period = BlindPeriod.ofOne(BlindCause.RESTART, fromNanos, clock.nowNanos(), 0);
+        silenceState.period = BlindPeriod.ofOne(BlindCause.RESTART, fromNanos, clock.nowNanos(), 0);
       }
-      absence.isReturning = false;
+      silenceState.isReturning = false;
       arm(row);
     }
   }
@@ -160,8 +161,8 @@ final class ClientJudge {
   void onUnprobed(int row, String why) {
     ProbeState probe = Objects.requireNonNull(clients.probe(row));
     if (!probe.isBlind()) {
-      SilenceState absence = clients.absenceIfAny(row);
-      boolean hasWaited = absence != null && absence.wasPostponed;
+      SilenceState silenceState = clients.silenceStateIfAny(row);
+      boolean hasWaited = silenceState != null && silenceState.wasPostponed;
       probe.blindSinceNanos = clock.nowNanos() - (hasWaited ? BlindPeriods.ALERT_AFTER_NANOS : 0);
     }
     probe.trouble = why;
@@ -177,15 +178,15 @@ final class ClientJudge {
   }
 
   /** Forgets what was known about a client's silence, because it has been heard. */
-  void endAbsence(int row) {
-    SilenceState before = clients.absenceIfAny(row);
+  void clearSilenceState(int row) {
+    SilenceState before = clients.silenceStateIfAny(row);
     boolean wasUnheard = clients.is(row, RowFlags.UNHEARD);
     clients.set(row, RowFlags.CLOSED | RowFlags.UNHEARD, false);
-    clients.endAbsence(row);
+    clients.clearSilenceState(row);
     if (before != null && before.isReturning && blind.isAnyAfter(clock.nowNanos())) {
       // It may not have got this node's answer, and go on looking for the restarted cluster.
-      clients.absence(row).isReturning = true;
-      clients.absence(row).backNanos = wasUnheard ? clock.nowNanos() : before.backNanos;
+      clients.silenceState(row).isReturning = true;
+      clients.silenceState(row).backNanos = wasUnheard ? clock.nowNanos() : before.backNanos;
     }
   }
 
@@ -195,7 +196,7 @@ final class ClientJudge {
     if (verdict(row) == Verdict.ALIVE
         && !isJob(row)
         && nowNanos - clients.lastArrivalNanos(row) >= 0) {
-      clients.absence(row).period =
+      clients.silenceState(row).period =
           BlindPeriod.ofOne(BlindCause.NODE_LOST, nowNanos, nowNanos, blind.failoverNanos());
       clients.set(row, RowFlags.UNHEARD, true);
       change(row, Verdict.UNKNOWN, Evidence.TAKEOVER, ClientReasonText.accessNodeLost(node));
@@ -228,9 +229,9 @@ final class ClientJudge {
     records.flags(row, RowFlags.with(records.flags(row), verdict, evidence));
     count(row, 1);
     if (verdict != Verdict.SUSPECT && verdict != Verdict.DEAD) {
-      marks.suspectAtCeiling.clear(row);
-      marks.deadAtCeiling.clear(row);
-      marks.maybePartitioned.clear(row);
+      rareFlags.suspectAtCeiling.clear(row);
+      rareFlags.deadAtCeiling.clear(row);
+      rareFlags.maybePartitioned.clear(row);
     }
     if (before) {
       retired.remove(row);
@@ -252,7 +253,7 @@ final class ClientJudge {
     probes.remove(row);
     checks.remove(row);
     count(row, -1);
-    marks.freed(row);
+    rareFlags.freed(row);
     versions.clear(row);
     wheel.remove(row);
     if (verdict(row).isOver()) {
@@ -262,7 +263,7 @@ final class ClientJudge {
 
   /** A client moved to another row; its old one is about to be freed. */
   void moved(int from, int to) {
-    marks.moved(from, to);
+    rareFlags.moved(from, to);
     versions.moved(from, to);
     wheel.moved(from, to);
     if (verdict(to).isOver()) {
@@ -308,7 +309,7 @@ final class ClientJudge {
     return verdict(row) == Verdict.DEAD && isUnproven(row) && (job == null || !job.isRunning());
   }
 
-  /** Whether the client is listed, but has given no sign of life yet. */
+  /** Whether the client is registered, but has given no sign of life yet. */
   boolean isUnproven(int row) {
     return verdict(row) != Verdict.ALIVE
         && RowFlags.evidence(records.flags(row)) == Evidence.REGISTERED;
@@ -336,7 +337,7 @@ final class ClientJudge {
       arm(row);
       return;
     }
-    marks.postponed(row, null);
+    rareFlags.postponed(row, null);
     records.deadline(row, fromNanos + options.deadRetentionNanos());
     wheel.schedule(row);
   }
@@ -400,7 +401,7 @@ final class ClientJudge {
       return true;
     }
     return verdict(row) == Verdict.DEAD
-        ? marks.maybePartitioned.get(row)
+        ? rareFlags.maybePartitioned.get(row)
         : deadlines.blindTime(row).mayBeCutOff()
             || isUnheardSinceTakeover(row)
             || blind.hasNodeGoneAfter(clients.lastHeardNanos(row));
@@ -442,7 +443,8 @@ final class ClientJudge {
   }
 
   private boolean isAtCeiling(int row, Verdict verdict) {
-    return (verdict == Verdict.DEAD ? marks.deadAtCeiling : marks.suspectAtCeiling).get(row);
+    return (verdict == Verdict.DEAD ? rareFlags.deadAtCeiling : rareFlags.suspectAtCeiling)
+        .get(row);
   }
 
   private String ceilingReason(int row, Verdict verdict) {
@@ -453,7 +455,7 @@ final class ClientJudge {
     ClientReasonText.Numbers numbers = numbers(row);
     boolean isClosed =
         clients.is(row, RowFlags.CLOSED)
-            && clients.absence(row).closedNanos - clock.nowNanos() <= 0;
+            && clients.silenceState(row).closedNanos - clock.nowNanos() <= 0;
     String reason;
     if (isClosed && clients.isViaBroker(row)) {
       reason = ClientReasonText.offline(numbers);
@@ -464,9 +466,10 @@ final class ClientJudge {
       reason = silence(row, numbers);
       boolean isAtCeiling =
           numbers.graceNanos() == 0 && deadlines.phiNanos(row, to) > deadlines.ceilingNanos(row);
-      (to == Verdict.DEAD ? marks.deadAtCeiling : marks.suspectAtCeiling).set(row, isAtCeiling);
+      (to == Verdict.DEAD ? rareFlags.deadAtCeiling : rareFlags.suspectAtCeiling)
+          .set(row, isAtCeiling);
     }
-    marks.maybePartitioned.set(row, mayBePartitioned(row));
+    rareFlags.maybePartitioned.set(row, mayBePartitioned(row));
     reason = probes.explain(row, reason) + ceilingReason(row, to) + blindReason(row);
     traces.onWorseVerdict(row);
     Evidence evidence = isClosed ? Evidence.CONNECTION_CLOSED : Evidence.SILENCE;
@@ -490,8 +493,8 @@ final class ClientJudge {
       return;
     } else if (clients.timeoutGraceNanos(row) > 0) {
       // So has this one, but not how long it needs to find the only node that still answers.
-      if (blind.isInMinority() && clients.absence(row).period == null) {
-        clients.absence(row).period = deadlines.detour(nowNanos, clients.intervalNanos(row));
+      if (blind.isInMinority() && clients.silenceState(row).period == null) {
+        clients.silenceState(row).period = deadlines.detour(nowNanos, clients.intervalNanos(row));
       }
       return;
     }
@@ -506,9 +509,10 @@ final class ClientJudge {
 
   /** Counts a client's connection as closed from this instant, unless it closed before. */
   void markClosed(int row, long atNanos) {
-    SilenceState absence = clients.absence(row);
+    SilenceState silenceState = clients.silenceState(row);
     boolean wasClosed = clients.is(row, RowFlags.CLOSED);
-    absence.closedNanos = wasClosed ? Nanos.earlier(absence.closedNanos, atNanos) : atNanos;
+    silenceState.closedNanos =
+        wasClosed ? Nanos.earlier(silenceState.closedNanos, atNanos) : atNanos;
     clients.set(row, RowFlags.CLOSED, true);
   }
 
@@ -535,10 +539,10 @@ final class ClientJudge {
       lookNanos = Nanos.earlier(lookNanos, lastNanos + clients.intervalNanos(row));
       forgetSettled(row);
     }
-    if (cause != null && !marks.isPostponed(row, cause)) {
+    if (cause != null && !rareFlags.isPostponed(row, cause)) {
       overdue(cause).add(clients.id(row), nowNanos);
     }
-    marks.postponed(row, cause);
+    rareFlags.postponed(row, cause);
     records.deadline(row, lookNanos);
     wheel.schedule(row);
   }
@@ -548,11 +552,11 @@ final class ClientJudge {
   }
 
   private void forgetSettled(int row) {
-    SilenceState absence = clients.absenceIfAny(row);
-    if (absence != null && absence.isReturning && !deadlines.isReturning(row)) {
-      absence.isReturning = false;
-      if (!absence.isQuiet && !clients.is(row, RowFlags.CLOSED)) {
-        clients.endAbsence(row);
+    SilenceState silenceState = clients.silenceStateIfAny(row);
+    if (silenceState != null && silenceState.isReturning && !deadlines.isReturning(row)) {
+      silenceState.isReturning = false;
+      if (!silenceState.isQuiet && !clients.is(row, RowFlags.CLOSED)) {
+        clients.clearSilenceState(row);
       }
     }
   }
@@ -591,7 +595,7 @@ final class ClientJudge {
             clients.id(row), from, to, evidence, before, phi, reason, nowNanos, onset));
   }
 
-  /** Dates the change of state that a verdict is about to tell of. */
+  /** Dates the change of state that a verdict is about to report. */
   private Onset onset(int row, Verdict to, long nowNanos) {
     ProbeState probe = clients.probe(row);
     CheckWindow window = to == Verdict.DEAD ? checks.of(row) : null;
@@ -618,19 +622,20 @@ final class ClientJudge {
     } else if (to != Verdict.DEAD || isJob(row) || isUnproven(row) || probes.neverAnswered(row)) {
       return new Onset(nowNanos, nowNanos);
     } else if (clients.is(row, RowFlags.CLOSED)) {
-      missedNanos = Nanos.earlier(missedNanos, clients.absence(row).closedNanos);
+      missedNanos = Nanos.earlier(missedNanos, clients.silenceState(row).closedNanos);
     } else if (missedNanos == nowNanos) {
       // It has reported its failure, and may have tried to for as long as this node was blind.
       return new Onset(blind.startBefore(nowNanos), nowNanos);
     }
     // A beat that was due while this node was blind may have come.
     long seenNanos = deadlines.blindTime(row).withoutMassFailures().firstSeen(missedNanos);
-    SilenceState absence = clients.absenceIfAny(row);
-    if (absence != null && absence.period != null && !clients.is(row, RowFlags.CLOSED)) {
+    SilenceState silenceState = clients.silenceStateIfAny(row);
+    if (silenceState != null && silenceState.period != null && !clients.is(row, RowFlags.CLOSED)) {
       // A record says how much of the silence was observed, but not which part.
       seenNanos =
           Nanos.later(
-              seenNanos, missedNanos + absence.period.causeEndNanos() - absence.period.fromNanos());
+              seenNanos,
+              missedNanos + silenceState.period.causeEndNanos() - silenceState.period.fromNanos());
     }
     return new Onset(knownUntilNanos(row, missedNanos), Nanos.earlier(nowNanos, seenNanos));
   }
@@ -649,9 +654,9 @@ final class ClientJudge {
    */
   long sureUntilNanos(int row) {
     long lastNanos = clients.lastArrivalNanos(row);
-    SilenceState absence = clients.absenceIfAny(row);
-    return absence != null && absence.waitedNanos > 0
-        ? lastNanos - absence.waitedNanos
+    SilenceState silenceState = clients.silenceStateIfAny(row);
+    return silenceState != null && silenceState.waitedNanos > 0
+        ? lastNanos - silenceState.waitedNanos
         : blindSinceNanos(row, lastNanos);
   }
 

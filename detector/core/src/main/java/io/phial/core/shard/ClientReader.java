@@ -75,10 +75,10 @@ final class ClientReader {
     boolean isAwaited = job == null && !judge.verdict(row).isOver();
     Deadlines deadlines = judge.deadlines();
     if (isAwaited && judge.verdict(row) == Verdict.UNKNOWN) {
-      judge.marks().savedUnknown.set(row);
+      judge.rareFlags().savedUnknown.set(row);
     }
     long postponedMillis =
-        judge.marks().anyPostponed.get(row)
+        judge.rareFlags().anyPostponed.get(row)
             ? Math.max(1, clock.epochMillisAt(deadlines.deadlineNanos(row, Verdict.DEAD)))
             : 0;
     return new ClientRecord(

@@ -42,7 +42,7 @@ final class ClientTable implements CheckedClients {
   private int compacted;
 
   private final ObjectColumn<Object> attachments = new ObjectColumn<>();
-  private final ObjectColumn<SilenceState> absences = new ObjectColumn<>();
+  private final ObjectColumn<SilenceState> silenceStates = new ObjectColumn<>();
 
   // The clients of one machine or zone share its name.
   private final ObjectColumn<String> machines = new ObjectColumn<>();
@@ -50,7 +50,7 @@ final class ClientTable implements CheckedClients {
 
   private final ObjectColumn<String> addresses = new ObjectColumn<>();
 
-  /** What clients have declared who are judged by a longer interval. */
+  /** The declared intervals of the clients that are judged by a longer one. */
   private final ObjectColumn<Long> overruledNanos = new ObjectColumn<>();
 
   /** The grace of each service that has a fixed timeout. */
@@ -60,7 +60,7 @@ final class ClientTable implements CheckedClients {
   private final List<ObjectColumn<?>> optionalValues =
       List.of(
           attachments,
-          absences,
+          silenceStates,
           machines,
           zones,
           addresses,
@@ -123,22 +123,22 @@ final class ClientTable implements CheckedClients {
     attachments.set(row, value);
   }
 
-  @Nullable SilenceState absenceIfAny(int row) {
-    return absences.get(row);
+  @Nullable SilenceState silenceStateIfAny(int row) {
+    return silenceStates.get(row);
   }
 
   /** Returns what is known about a client's present silence, for reading or writing. */
-  SilenceState absence(int row) {
-    SilenceState absence = absences.get(row);
-    if (absence == null) {
-      absence = new SilenceState();
-      absences.set(row, absence);
+  SilenceState silenceState(int row) {
+    SilenceState silenceState = silenceStates.get(row);
+    if (silenceState == null) {
+      silenceState = new SilenceState();
+      silenceStates.set(row, silenceState);
     }
-    return absence;
+    return silenceState;
   }
 
-  void endAbsence(int row) {
-    absences.set(row, null);
+  void clearSilenceState(int row) {
+    silenceStates.set(row, null);
   }
 
   @Nullable ProbeState probe(int row) {
@@ -182,8 +182,10 @@ final class ClientTable implements CheckedClients {
 
   /** As {@link #lastArrivalNanos}, but an announced silence counts from its announcement. */
   long lastHeardNanos(int row) {
-    SilenceState absence = absenceIfAny(row);
-    return absence != null && absence.isQuiet ? absence.announcedNanos : lastArrivalNanos(row);
+    SilenceState silenceState = silenceStateIfAny(row);
+    return silenceState != null && silenceState.isQuiet
+        ? silenceState.announcedNanos
+        : lastArrivalNanos(row);
   }
 
   /** Returns the interval by which a client is judged; 0 for a job without a schedule. */
@@ -438,11 +440,11 @@ final class ClientTable implements CheckedClients {
     return ids.isViaBroker(records.idReference(row));
   }
 
-  int telling(int row) {
+  int candidateInterval(int row) {
     return ids.gap(records.idReference(row));
   }
 
-  void telling(int row, int gap) {
+  void candidateInterval(int row, int gap) {
     ids.gap(records.idReference(row), gap);
   }
 

@@ -99,7 +99,7 @@ final class Deadlines {
     long deadlineNanos = lastNanos + silenceNanos + blind.excusedNanos();
     long dueNanos = blind.plusBlindSince(deadlineNanos, lastNanos + intervalNanos);
     if (clients.is(row, RowFlags.CLOSED)) {
-      long closedNanos = clients.absence(row).closedNanos;
+      long closedNanos = clients.silenceState(row).closedNanos;
       long waitNanos = isDead ? reconnectNanos : 0;
       return earlier(dueNanos, blind.plusBlindSince(closedNanos + waitNanos, closedNanos));
     }
@@ -141,8 +141,8 @@ final class Deadlines {
   /** Returns the blind time of a client's present silence. The next call changes the result. */
   BlindTime blindTime(int row) {
     found.clear();
-    SilenceState absence = clients.absenceIfAny(row);
-    BlindPeriod own = absence == null ? null : absence.period;
+    SilenceState silenceState = clients.silenceStateIfAny(row);
+    BlindPeriod own = silenceState == null ? null : silenceState.period;
     // While another node observed the client, it did not matter that this one was blind.
     boolean isTakenOver = own != null && own.cause() != BlindCause.NODE_LOST;
     long sinceNanos = own != null && isTakenOver ? own.fromNanos() : clients.lastReportNanos(row);
@@ -157,16 +157,16 @@ final class Deadlines {
     if (refusing != null && refusing.endsAfter(sinceNanos) && isInScope(row, refusing)) {
       found.add(refusing);
     }
-    if (absence != null && absence.refusal != null) {
-      found.add(absence.refusal);
+    if (silenceState != null && silenceState.refusal != null) {
+      found.add(silenceState.refusal);
     }
-    if (absence != null
+    if (silenceState != null
         && clients.is(row, RowFlags.CLOSED)
-        && (periods.wasNodeAwayAfter(absence.closedNanos)
-            || periods.mayHaveCausedClose(absence.closedNanos))) {
-      found.add(detour(absence.closedNanos, clients.intervalNanos(row)));
+        && (periods.wasNodeAwayAfter(silenceState.closedNanos)
+            || periods.mayHaveCausedClose(silenceState.closedNanos))) {
+      found.add(detour(silenceState.closedNanos, clients.intervalNanos(row)));
     }
-    if (absence != null && own != null) {
+    if (silenceState != null && own != null) {
       // A restart gives a job no more time than a takeover does, but it is still the cause.
       boolean isRestart =
           clients.jobs().contains(row)
@@ -174,11 +174,13 @@ final class Deadlines {
               : found.has(BlindCause.RESTART);
       own = isRestart ? own.withCause(BlindCause.RESTART) : own;
       add(row, own);
-      if (absence.isExcused) {
+      if (silenceState.isExcused) {
         found.excuse(own.cause(), clients.intervalNanos(row));
       }
-      // Each new owner sees the same crowd again, and so does the end of the wait after a restart.
-      if (found.has(BlindCause.CROWD) && (absence.wasSuspect || found.has(BlindCause.RESTART))) {
+      // Each new owner sees the same mass failure again, and so does the end of the wait after a
+      // restart.
+      if (found.has(BlindCause.CROWD)
+          && (silenceState.wasSuspect || found.has(BlindCause.RESTART))) {
         found.endMassFailuresAt(deadlineNanos(row, Verdict.DEAD) + BlindPeriods.MASS_FAILURE_NANOS);
       }
     }
@@ -229,8 +231,8 @@ final class Deadlines {
   }
 
   private boolean isDisconnected(int row) {
-    SilenceState absence = clients.absenceIfAny(row);
-    return absence != null && absence.isDisconnected;
+    SilenceState silenceState = clients.silenceStateIfAny(row);
+    return silenceState != null && silenceState.isDisconnected;
   }
 
   private boolean isSilentSince(int row, long nanos) {
@@ -239,12 +241,12 @@ final class Deadlines {
 
   /** Whether a client from a record is unheard, or has been heard too briefly to have settled. */
   boolean isReturning(int row) {
-    SilenceState absence = clients.absenceIfAny(row);
-    return absence != null
-        && absence.isReturning
+    SilenceState silenceState = clients.silenceStateIfAny(row);
+    return silenceState != null
+        && silenceState.isReturning
         && (clients.is(row, RowFlags.UNHEARD)
             // A client that ends an announced silence early beats before it was due back.
-            || Math.abs(clients.lastArrivalNanos(row) - absence.backNanos) < SETTLED_NANOS);
+            || Math.abs(clients.lastArrivalNanos(row) - silenceState.backNanos) < SETTLED_NANOS);
   }
 
   private void add(int row, BlindPeriod period) {
@@ -321,7 +323,7 @@ final class Deadlines {
     long dueNanos = clients.lastArrivalNanos(row) + clients.intervalNanos(row);
     return blind.causesSince(
         clients.is(row, RowFlags.CLOSED)
-            ? earlier(dueNanos, clients.absence(row).closedNanos)
+            ? earlier(dueNanos, clients.silenceState(row).closedNanos)
             : dueNanos);
   }
 
@@ -332,15 +334,15 @@ final class Deadlines {
     if (nanos < BlindPeriods.ALERT_AFTER_NANOS || dueNanos(row, Verdict.DEAD) - nowNanos <= 0) {
       return false;
     }
-    SilenceState absence = clients.absenceIfAny(row);
-    if (absence == null || absence.period == null || absence.wasPostponed) {
+    SilenceState silenceState = clients.silenceStateIfAny(row);
+    if (silenceState == null || silenceState.period == null || silenceState.wasPostponed) {
       return true;
     } else if (blindTime(row).has(BlindCause.RESTART) || clients.jobs().contains(row)) {
       // After a long downtime every deadline has passed, and most clients are about to report.
-      return nowNanos - absence.period.causeEndNanos() >= FIRST_REPORTS_NANOS;
+      return nowNanos - silenceState.period.causeEndNanos() >= FIRST_REPORTS_NANOS;
     }
     // A healthy client's record is old at a takeover, and its age is no such wait.
-    return nanos - absence.unsavedNanos >= BlindPeriods.ALERT_AFTER_NANOS;
+    return nanos - silenceState.unsavedNanos >= BlindPeriods.ALERT_AFTER_NANOS;
   }
 
   /** Returns phi at an instant of the present silence. Blind time does not raise it. */

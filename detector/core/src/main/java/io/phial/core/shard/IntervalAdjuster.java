@@ -115,7 +115,7 @@ public final class IntervalAdjuster {
   }
 
   /** Returns whether the client has yet to adopt a requested interval. */
-  public boolean isTelling(int row) {
+  public boolean hasPendingInterval(int row) {
     return clients.is(row, RowFlags.DECLARED) && RowFlags.cadence(records.flags(row)) > 0;
   }
 
@@ -167,14 +167,14 @@ public final class IntervalAdjuster {
       return false;
     }
     changes++;
-    clients.telling(row, (int) (told / UNIT_NANOS));
+    clients.candidateInterval(row, (int) (told / UNIT_NANOS));
     records.flags(row, RowFlags.withCadence(records.flags(row), TOLD));
     judge.expect(row, Math.max(told, inForce));
     return true;
   }
 
   private long toldNanos(int row) {
-    return clients.telling(row) * UNIT_NANOS;
+    return clients.candidateInterval(row) * UNIT_NANOS;
   }
 
   /**

@@ -37,16 +37,16 @@ final class IntervalLearner {
   }
 
   /** Processes a gap for which {@link #isSteady} returned false. */
-  static Estimate onGap(int count, int telling, long gapNanos, long intervalNanos) {
+  static Estimate onGap(int count, int candidateInterval, long gapNanos, long intervalNanos) {
     int gap = (int) Math.min(Integer.MAX_VALUE, gapNanos / UNIT_NANOS);
     if (count < KNOWN) {
-      int largest = Math.max(gap, telling);
+      int largest = Math.max(gap, candidateInterval);
       return new Estimate(count + 1, largest, count + 1 == KNOWN ? largest * UNIT_NANOS : 0);
     }
     if (isSteady(KNOWN, gapNanos, intervalNanos)) {
       return new Estimate(KNOWN, 0, 0);
     }
-    if (Math.abs((double) gap - telling) > AGREE * telling) {
+    if (Math.abs((double) gap - candidateInterval) > AGREE * candidateInterval) {
       return new Estimate(KNOWN + 1, gap, 0);
     }
     return count < KNOWN + CHANGE

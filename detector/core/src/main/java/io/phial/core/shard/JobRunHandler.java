@@ -45,7 +45,7 @@ public final class JobRunHandler {
     return clients.hasExpectedSchedule(row);
   }
 
-  /** Returns whether an operator has given this id a schedule, even if it is not listed yet. */
+  /** Returns whether an operator has given this id a schedule, even if it is not registered yet. */
   public boolean isExpected(String id) {
     return clients.jobs().expectedSchedule(id) != null;
   }
@@ -106,7 +106,7 @@ public final class JobRunHandler {
   private void count(int row) {
     beats.observe(row, false);
     beats.count(row);
-    judge.endAbsence(row);
+    judge.clearSilenceState(row);
   }
 
   private Job job(int row) {

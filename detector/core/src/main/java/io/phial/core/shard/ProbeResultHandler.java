@@ -15,9 +15,9 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Judges the services that Phial probes. Only their results count: a pass makes one ALIVE, and
- * enough failures in a row make it DEAD. Phial keeps their interval itself, so phi learns nothing
- * from them, and their silence is blind time. Use it only on the shard's thread.
+ * Applies probe results to the services that Phial probes. Only their results count: a pass makes
+ * one ALIVE, and enough failures in a row make it DEAD. Phial keeps their interval itself, so phi
+ * learns nothing from them, and their silence is blind time. Use it only on the shard's thread.
  */
 public final class ProbeResultHandler {
   private final ShardClock clock;
@@ -56,7 +56,7 @@ public final class ProbeResultHandler {
     return expected.contains(id);
   }
 
-  /** Returns whether results alone judge a listed client. */
+  /** Returns whether results alone judge a registered client. */
   public boolean contains(int row) {
     return clients.isProbed(row);
   }
@@ -71,7 +71,7 @@ public final class ProbeResultHandler {
   }
 
   /**
-   * Applies the result of a probe, and lists its client if that is new and the shard has room.
+   * Applies the result of a probe, and registers its client if that is new and the shard has room.
    *
    * @param failures how many failures in a row make the client DEAD
    * @param beganNanos when the call began
@@ -100,7 +100,7 @@ public final class ProbeResultHandler {
     if (isMade) {
       noteGap(row, result.outcome() != ProbeResult.Outcome.PASSED, beganNanos);
       judge.checks().add(row, result.cause(), beganNanos);
-      judge.endAbsence(row);
+      judge.clearSilenceState(row);
       if (result.outcome() == ProbeResult.Outcome.PASSED) {
         beats.observe(row, false);
         beats.count(row);

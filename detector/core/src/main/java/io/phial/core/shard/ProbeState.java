@@ -1,6 +1,6 @@
 package io.phial.core.shard;
 
-/** Marks a service that Phial probes, and says whether it can at present. */
+/** The state of a probed service: whether Phial can call it at present. */
 final class ProbeState {
   /** Why there is no result of late; empty if there is one. */
   String trouble = "";

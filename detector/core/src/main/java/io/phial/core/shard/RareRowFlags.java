@@ -61,8 +61,8 @@ final class RareRowFlags {
   }
 
   void moved(int from, int to) {
-    for (BitSet marks : all) {
-      marks.set(to, marks.get(from));
+    for (BitSet flags : all) {
+      flags.set(to, flags.get(from));
     }
     anyPostponed.set(to, anyPostponed.get(from));
     postponed.values().forEach(rows -> rows.set(to, rows.get(from)));
@@ -70,8 +70,8 @@ final class RareRowFlags {
   }
 
   void freed(int row) {
-    for (BitSet marks : all) {
-      marks.clear(row);
+    for (BitSet flags : all) {
+      flags.clear(row);
     }
     postponed(row, null);
   }

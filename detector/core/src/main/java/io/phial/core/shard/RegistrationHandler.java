@@ -95,7 +95,7 @@ final class RegistrationHandler {
     return sameSession && spec.incarnation() != 0 && spec.incarnation() < clients.incarnation(row);
   }
 
-  /** Lists a service or changes what it declares, without a beat. Returns its row, or none. */
+  /** Registers a service or changes what it declares, without a beat. Returns its row, or none. */
   int declare(ClientSpec spec) {
     int row = clients.rowOf(spec.id());
     if (row != NONE) {
@@ -122,7 +122,7 @@ final class RegistrationHandler {
             && spec.incarnation() != clients.incarnation(row);
     if (isNextIncarnation) {
       declareAgain(row, spec);
-      judge.endAbsence(row);
+      judge.clearSilenceState(row);
     } else if (clients.isViaBroker(row)) {
       // From now on, only the checks count.
       declareAgain(row, spec);
@@ -177,7 +177,7 @@ final class RegistrationHandler {
       declareAgain(row, spec);
     }
     if (!wasJob) {
-      judge.endAbsence(row);
+      judge.clearSilenceState(row);
       clients.jobs().restart(row, clock.nowNanos());
     }
     if (!judge.verdict(row).isOver()) {
@@ -217,7 +217,7 @@ final class RegistrationHandler {
     int row = clients.rowOf(spec.id()) == NONE ? add(spec) : NONE;
     if (row != NONE) {
       start(row, spec);
-      judge.marks().maybePartitioned.set(row, judge.blind().isNodeAway());
+      judge.rareFlags().maybePartitioned.set(row, judge.blind().isNodeAway());
       judge.change(row, Verdict.DEAD, Evidence.REGISTERED, ClientReasonText.neverCame());
     }
   }
@@ -249,7 +249,7 @@ final class RegistrationHandler {
     PhiModel.start(records.page(row), records.at(row), interval, clock.nowNanos());
     pacing.begins(row, interval);
     records.flags(row, RowFlags.withCadence(records.flags(row), 0));
-    clients.telling(row, 0);
+    clients.candidateInterval(row, 0);
   }
 
   private void declareAgain(int row, ClientSpec spec) {
@@ -321,22 +321,22 @@ final class RegistrationHandler {
     if (record.isOver()) {
       return;
     }
-    SilenceState absence = clients.absence(row);
+    SilenceState silenceState = clients.silenceState(row);
     long blindNanos = Math.max(0, silenceNanos - observedNanos);
-    absence.period =
+    silenceState.period =
         BlindPeriod.ofOne(BlindCause.TAKEOVER, nowNanos - blindNanos, nowNanos, returnNanos);
-    absence.waitedNanos = record.waitedMillis() * MILLI;
-    absence.isExcused = record.isExcused();
-    absence.wasSuspect = record.verdict() == Verdict.SUSPECT;
+    silenceState.waitedNanos = record.waitedMillis() * MILLI;
+    silenceState.isExcused = record.isExcused();
+    silenceState.wasSuspect = record.verdict() == Verdict.SUSPECT;
     boolean wasOverdue =
         record.verdict() != Verdict.ALIVE && observedNanos >= clients.intervalNanos(row);
-    absence.unsavedNanos = wasOverdue ? 0 : blindNanos;
-    absence.wasPostponed = record.unwatchedEpochMillis() != 0;
-    absence.isReturning = true;
-    absence.backNanos = clients.lastArrivalNanos(row);
-    absence.isQuiet = quietNanos > 0;
-    absence.announcedNanos = nowNanos - Long.MAX_VALUE / 4;
-    judge.marks().savedUnknown.set(row, record.verdict() == Verdict.UNKNOWN);
+    silenceState.unsavedNanos = wasOverdue ? 0 : blindNanos;
+    silenceState.wasPostponed = record.unwatchedEpochMillis() != 0;
+    silenceState.isReturning = true;
+    silenceState.backNanos = clients.lastArrivalNanos(row);
+    silenceState.isQuiet = quietNanos > 0;
+    silenceState.announcedNanos = nowNanos - Long.MAX_VALUE / 4;
+    judge.rareFlags().savedUnknown.set(row, record.verdict() == Verdict.UNKNOWN);
     LastVerdict last = record.last();
     if (record.verdict() == Verdict.SUSPECT
         && last != null
@@ -356,7 +356,7 @@ final class RegistrationHandler {
       // A wrong clock has written it. Unless it is corrected, each takeover begins the wait anew.
       clients.jobs().onClockStep(row);
     }
-    clients.absence(row).period =
+    clients.silenceState(row).period =
         BlindPeriod.ofOne(BlindCause.TAKEOVER, job.lastNanos(), clock.nowNanos(), returnNanos);
   }
 

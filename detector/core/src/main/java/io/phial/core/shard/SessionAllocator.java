@@ -52,7 +52,9 @@ public final class SessionAllocator {
       int next = shard.isSessionUsed(row) ? Slots.sessionAfter(session) : session;
       boolean isFree = next == session || shard.rowOfSession(next) == Shard.NONE;
 
-      if (session != 0 && isFree && isSameLife(shard.verdict(row), known, spec.incarnation())) {
+      if (session != 0
+          && isFree
+          && isSameIncarnation(shard.verdict(row), known, spec.incarnation())) {
         return new Allocation(next, session);
       }
     }
@@ -68,7 +70,7 @@ public final class SessionAllocator {
    * <p>However, that answer may predate a goodbye. A LEFT client therefore gets the next session
    * and only becomes ALIVE when it beats in that session.
    */
-  private static boolean isSameLife(Verdict verdict, ClientSpec known, long incarnation) {
+  private static boolean isSameIncarnation(Verdict verdict, ClientSpec known, long incarnation) {
     return verdict == Verdict.LEFT
         ? incarnation != 0 && incarnation <= known.incarnation()
         : incarnation == 0 || incarnation == known.incarnation();

@@ -155,8 +155,8 @@ public final class Shard {
 
   /**
    * Records why a check failed. A new client starts as UNKNOWN, and so does a new incarnation of a
-   * LEFT one. A DEAD client stays DEAD and listed. Only the first report sets the time for a start,
-   * so an agent that dies or restarts cannot put off the verdict.
+   * LEFT one. A DEAD client stays DEAD and registered. Only the first report sets the time for a
+   * start, so an agent that dies or restarts cannot put off the verdict.
    */
   public void onProbeFailed(ClientSpec spec, FailedCheck check, long nowNanos) {
     SpecValidator.check(spec);
@@ -181,7 +181,7 @@ public final class Shard {
     return probed;
   }
 
-  /** Keeps these clients listed while they are DEAD or LEFT. Replaces the previous set. */
+  /** Keeps these clients registered while they are DEAD or LEFT. Replaces the previous set. */
   public void keepRegistered(Set<String> ids) {
     judge.keepRegistered(ids);
   }
@@ -209,8 +209,8 @@ public final class Shard {
   }
 
   /**
-   * Lists a job or changes what it declares, without a beat. A new job is UNKNOWN, and its schedule
-   * counts from now.
+   * Registers a job or changes what it declares, without a beat. A new job is UNKNOWN, and its
+   * schedule counts from now.
    *
    * @return the row, or {@link #NONE} if the shard is full
    */
@@ -225,7 +225,7 @@ public final class Shard {
     return runs;
   }
 
-  /** Lists an expected client as DEAD, unless it is listed already or the shard is full. */
+  /** Registers an expected client as DEAD, unless it is registered already or the shard is full. */
   public void onMissing(String id, long nowNanos) {
     ClientSpec spec = ClientSpec.of(id);
     SpecValidator.check(spec);
@@ -233,12 +233,12 @@ public final class Shard {
     registrations.missing(spec);
   }
 
-  /** Returns whether only {@link #onMissing} has listed this client. */
+  /** Returns whether only {@link #onMissing} has registered this client. */
   public boolean hasNeverCome(int row) {
     return judge.hasNeverCome(row);
   }
 
-  /** Returns whether all checks of a client have failed since it was listed or restarted. */
+  /** Returns whether all checks of a client have failed since it was registered or restarted. */
   public boolean hasNeverAnswered(int row) {
     return judge.probes().neverAnswered(row);
   }
@@ -369,8 +369,8 @@ public final class Shard {
   /** Returns whether the last that was heard of a client is the announcement of a silence. */
   public boolean isQuiet(int row) {
     records.check(row);
-    SilenceState absence = clients.absenceIfAny(row);
-    return absence != null && absence.isQuiet;
+    SilenceState silenceState = clients.silenceStateIfAny(row);
+    return silenceState != null && silenceState.isQuiet;
   }
 
   /**
@@ -390,7 +390,7 @@ public final class Shard {
     clock.input(nowNanos);
     if (clients.is(row, RowFlags.CLOSED) && !judge.verdict(row).isOver()) {
       clients.set(row, RowFlags.CLOSED, false);
-      clients.absence(row).isStillConnected = true;
+      clients.silenceState(row).isStillConnected = true;
       judge.arm(row);
     }
   }
@@ -398,8 +398,8 @@ public final class Shard {
   /** Returns whether {@link #onStillConnected} has withdrawn a close since the last beat. */
   public boolean isStillConnected(int row) {
     records.check(row);
-    SilenceState absence = clients.absenceIfAny(row);
-    return absence != null && absence.isStillConnected;
+    SilenceState silenceState = clients.silenceStateIfAny(row);
+    return silenceState != null && silenceState.isStillConnected;
   }
 
   /**
@@ -492,16 +492,16 @@ public final class Shard {
   /** Notes that a service needs a new connection, for whatever reason. */
   public void onDisconnected(int row) {
     if (!verdict(row).isOver() && !clients.jobs().contains(row)) {
-      clients.absence(row).isDisconnected = true;
+      clients.silenceState(row).isDisconnected = true;
     }
   }
 
-  /** Waits for a service that a node has told to register later, if it is listed here. */
+  /** Waits for a service that a node has told to register later, if this shard has it. */
   public void onRefused(String id, long sinceNanos, long waitNanos, long nowNanos) {
     int row = rowOf(id);
     if (row != NONE && !verdict(row).isOver() && !clients.jobs().contains(row)) {
-      SilenceState absence = clients.absence(row);
-      absence.refusal = blind.refusal(absence.refusal, sinceNanos, waitNanos, nowNanos);
+      SilenceState silenceState = clients.silenceState(row);
+      silenceState.refusal = blind.refusal(silenceState.refusal, sinceNanos, waitNanos, nowNanos);
     }
   }
 
@@ -522,7 +522,7 @@ public final class Shard {
       int postponed =
           jumped != null
               ? jumped.length
-              : judge.marks().countPostponed(cause) + blind.waitsPostponed(cause).size();
+              : judge.rareFlags().countPostponed(cause) + blind.waitsPostponed(cause).size();
       // A cause that goes on was last recorded at a tick.
       BlindPeriod period =
           cause == BlindCause.STALL && wheel.lagNanos() >= BlindPeriods.ALERT_AFTER_NANOS
@@ -530,12 +530,13 @@ public final class Shard {
               : blind.lastLong(cause, nowNanos - Nanos.SECOND);
       boolean isOngoing = period != null;
       if (postponed > 0 || isOngoing) {
-        int row = judge.marks().firstPostponed(cause);
+        int row = judge.rareFlags().firstPostponed(cause);
         if (!isOngoing && row >= 0 && !judge.isJob(row)) {
           // A period that is over still delays the services that have been silent since.
           period = blind.lastLong(cause, clients.lastArrivalNanos(row));
         }
-        IntStream rows = jumped != null ? IntStream.of(jumped) : judge.marks().postponedRows(cause);
+        IntStream rows =
+            jumped != null ? IntStream.of(jumped) : judge.rareFlags().postponedRows(cause);
         List<Overdue> overdue = overdue(cause, rows, nowNanos);
         all.add(ProlongedBlindness.of(cause, postponed, overdue, isOngoing, period, nowNanos));
       }
@@ -546,7 +547,7 @@ public final class Shard {
   /** Returns the latest overdue clients, and others that take their place when they are heard. */
   private List<Overdue> overdue(BlindCause cause, IntStream rows, long nowNanos) {
     Predicate<String> isOverdue =
-        id -> rowOf(id) != NONE && judge.marks().isPostponed(rowOf(id), cause);
+        id -> rowOf(id) != NONE && judge.rareFlags().isPostponed(rowOf(id), cause);
     return Stream.of(
             judge.overdue(cause).retain(isOverdue, nowNanos),
             blind.waitsPostponed(cause).stream(),
@@ -682,8 +683,8 @@ public final class Shard {
 
   /** Returns, once, whether a record that shows this client as UNKNOWN may have been stored. */
   public boolean takeSavedUnknown(int row) {
-    boolean wasSaved = judge.marks().savedUnknown.get(row);
-    judge.marks().savedUnknown.clear(row);
+    boolean wasSaved = judge.rareFlags().savedUnknown.get(row);
+    judge.rareFlags().savedUnknown.clear(row);
     return wasSaved;
   }
 

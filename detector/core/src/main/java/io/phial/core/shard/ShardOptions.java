@@ -24,7 +24,7 @@ import java.util.List;
  *     closed
  * @param learnIntervalNanosMax interval assumed for a client that declares none, until one is
  *     learned
- * @param deadRetentionNanos how long a DEAD or LEFT client stays listed
+ * @param deadRetentionNanos how long a DEAD or LEFT client stays registered
  * @param profiles up to 15 profiles besides the default, numbered from 1
  * @param silenceNanosMax longest silence before DEAD in the default profile
  */

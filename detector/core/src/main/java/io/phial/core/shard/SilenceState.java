@@ -35,7 +35,7 @@ final class SilenceState {
   /** Whether its last owner has excused one interval of this silence. */
   boolean isExcused;
 
-  /** Whether its last owner has suspected it, and so may have waited for a crowd already. */
+  /** Whether its last owner has suspected it, and so may have waited for a mass failure already. */
   boolean wasSuspect;
 
   /** Whether it comes from a record, and may still be looking for a node. */

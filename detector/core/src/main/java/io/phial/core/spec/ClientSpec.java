@@ -170,14 +170,24 @@ public record ClientSpec(
 
   private ClientSpec with(
       int session,
-      long life,
+      long newIncarnation,
       long interval,
       String profile,
       String zone,
       IntervalPreferences terms,
       ClientType watch) {
     return new ClientSpec(
-        id, session, life, transport, interval, anonymous, profile, zone, machine, address, terms,
+        id,
+        session,
+        newIncarnation,
+        transport,
+        interval,
+        anonymous,
+        profile,
+        zone,
+        machine,
+        address,
+        terms,
         watch);
   }
 

@@ -5,7 +5,7 @@ import io.phial.protocol.ClientIds;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.ClientTraitsText;
 
-/** Checks what a client declares. A value out of bounds causes an IllegalArgumentException. */
+/** Validates what a client declares. A value out of bounds causes an IllegalArgumentException. */
 public final class SpecValidator {
   private SpecValidator() {}
 

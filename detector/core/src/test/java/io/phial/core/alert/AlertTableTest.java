@@ -38,7 +38,7 @@ class AlertTableTest {
       nowMillis += 1_000;
       Set<String> watched = table.interest().watched();
       Set<String> toExplain = table.interest().toExplain();
-      FailureCounts tally = new FailureCounts(1_024);
+      FailureCounts failureCounts = new FailureCounts(1_024);
       Map<String, Health> states = new HashMap<>();
       Map<String, Explanation> explanations = new HashMap<>();
       listed.forEach(
@@ -46,7 +46,7 @@ class AlertTableTest {
             if (watched.contains(id)) {
               states.put(id, state);
             } else if (state == Health.DEAD) {
-              tally.add(id, machines.getOrDefault(id, ""), id.contains("job"));
+              failureCounts.add(id, machines.getOrDefault(id, ""), id.contains("job"));
             }
             if (state == Health.DEAD && toExplain.contains(id)) {
               explanations.put(
@@ -54,7 +54,7 @@ class AlertTableTest {
                   new Explanation("silent", "log of " + id, "z1", machines.getOrDefault(id, "")));
             }
           });
-      var found = new ScanResult(tally.counts(), states, explanations, Map.of(), List.of());
+      var found = new ScanResult(failureCounts.counts(), states, explanations, Map.of(), List.of());
       table.step(
           new AlertTable.Input(
               found,
@@ -177,7 +177,7 @@ class AlertTableTest {
   }
 
   @Test
-  void shouldKeepTheMachineOfAClientAndNameThatOfAFoldOnlyWhileAllShareIt() {
+  void shouldKeepTheMachineOfAClientAndNameThatOfAGroupedAlertOnlyWhileAllShareIt() {
     machines.putAll(Map.of("db/0", "m1", "db/1", "m2", "web/20", "m2"));
     IntStream.range(0, 20).forEach(i -> machines.put("web/" + i, "m1"));
     set(Health.DEAD, "db/", 0, 2);
@@ -193,7 +193,7 @@ class AlertTableTest {
   }
 
   @Test
-  void shouldOpenAFoldAtOnceIfAReceiverMayStillHearThatOneOfItsClientsIsBack() {
+  void shouldOpenAGroupedAlertAtOnceIfAReceiverMayStillHearThatOneOfItsClientsIsBack() {
     fail("web/0");
     listed.put("web/0", Health.WELL);
     pass(STEADY_SECONDS + 1);
@@ -205,7 +205,7 @@ class AlertTableTest {
   }
 
   @Test
-  void shouldNotWaitAnewWhenHiddenAlertsFold() {
+  void shouldNotWaitAnewWhenPendingAlertsAreGrouped() {
     for (int second = 0; second * 1_000 <= AlertTable.GATHER_MILLIS_MAX; second++) {
       listed.put("web/" + second, Health.DEAD);
       pass(1);
@@ -287,7 +287,7 @@ class AlertTableTest {
   }
 
   @Test
-  void shouldFoldAGroupThatDiesOverTenSeconds() {
+  void shouldOpenOneAlertForAGroupThatDiesOverTenSeconds() {
     listed.put("shop/web/job", Health.DEAD);
     for (int second = 0; second < 10; second++) {
       set(Health.DEAD, "shop/web/", 0, Math.min(500, 1 << second));
@@ -312,7 +312,7 @@ class AlertTableTest {
   }
 
   @Test
-  void shouldKeepAFoldOpenForItsLastClientAfterTheRetention() {
+  void shouldKeepAGroupedAlertOpenForItsLastClientAfterTheRetention() {
     set(Health.DEAD, "web-", 0, 500);
     pass(20);
     listed.clear();
@@ -482,11 +482,12 @@ class AlertTableTest {
 
   @Test
   void shouldNameATenantsFewFailuresBehindTheFloodOfAnother() {
-    FailureCounts tally = new FailureCounts(1_024);
-    IntStream.range(0, 5_000).forEach(i -> tally.add("shop/" + i % 50 + "/" + i, "", false));
-    IntStream.range(0, 9).forEach(i -> tally.add("bank/" + i, "", false));
+    FailureCounts failureCounts = new FailureCounts(1_024);
+    IntStream.range(0, 5_000)
+        .forEach(i -> failureCounts.add("shop/" + i % 50 + "/" + i, "", false));
+    IntStream.range(0, 9).forEach(i -> failureCounts.add("bank/" + i, "", false));
 
-    assertThat(tally.counts().get(50).ids()).hasSize(9);
+    assertThat(failureCounts.counts().get(50).ids()).hasSize(9);
   }
 
   @Test

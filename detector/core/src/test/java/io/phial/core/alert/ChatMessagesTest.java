@@ -36,11 +36,11 @@ class ChatMessagesTest {
     for (int i = 0; i < seconds; i++) {
       nowMillis += 1_000;
       table.step(present(), nowMillis);
-      List<Notification> notices = chat.poll(table.alerts(), any -> false, nowMillis);
-      if (!notices.isEmpty() && isAway) {
+      List<Notification> notifications = chat.poll(table.alerts(), any -> false, nowMillis);
+      if (!notifications.isEmpty() && isAway) {
         chat.onFailed(0, nowMillis);
-      } else if (!notices.isEmpty()) {
-        messages.add(notices);
+      } else if (!notifications.isEmpty()) {
+        messages.add(notifications);
         chat.onAccepted(nowMillis);
       }
       table.dropClosed(chat::isSettled, nowMillis);
@@ -49,17 +49,17 @@ class ChatMessagesTest {
 
   private AlertTable.Input present() {
     Set<String> watched = table.interest().watched();
-    FailureCounts tally = new FailureCounts(1_024);
+    FailureCounts failureCounts = new FailureCounts(1_024);
     Map<String, Health> states = new HashMap<>();
     listed.forEach(
         (id, state) -> {
           if (watched.contains(id)) {
             states.put(id, state);
           } else if (state == Health.DEAD) {
-            tally.add(id, id.startsWith("g") ? machine : "", false);
+            failureCounts.add(id, id.startsWith("g") ? machine : "", false);
           }
         });
-    var found = new ScanResult(tally.counts(), states, Map.of(), Map.of(), List.of());
+    var found = new ScanResult(failureCounts.counts(), states, Map.of(), Map.of(), List.of());
     return new AlertTable.Input(
         found, List.of(), List.of(), Set.of(), id -> false, id -> false, Coverage.WHOLE);
   }
@@ -67,7 +67,7 @@ class ChatMessagesTest {
   private List<String> heard() {
     return messages.stream()
         .flatMap(List::stream)
-        .map(notice -> notice.news() + " " + notice.alert().subject())
+        .map(notification -> notification.news() + " " + notification.alert().subject())
         .toList();
   }
 
@@ -96,7 +96,7 @@ class ChatMessagesTest {
   }
 
   @Test
-  void shouldTellOfLaterDeathsInAGroupWhoseFoldIsStillOpen() {
+  void shouldTellOfLaterDeathsInAGroupWhoseGroupedAlertIsStillOpen() {
     IntStream.range(0, 500).forEach(i -> listed.put("web/" + i, Health.DEAD));
     pass(60);
     listed.replaceAll((id, state) -> id.equals("web/0") ? state : Health.WELL);

@@ -174,18 +174,20 @@ class FromBeatToChatTest {
 
   private void tellChat() {
     chat.cutOff(coverage == Coverage.MINORITY);
-    List<Notification> notices = chat.poll(table.alerts(), any -> false, nowMillis());
-    if (!notices.isEmpty() && isChatAway) {
+    List<Notification> notifications = chat.poll(table.alerts(), any -> false, nowMillis());
+    if (!notifications.isEmpty() && isChatAway) {
       chat.onFailed(0, nowMillis());
-    } else if (!notices.isEmpty()) {
-      heard.addAll(notices);
+    } else if (!notifications.isEmpty()) {
+      heard.addAll(notifications);
       chat.onAccepted(nowMillis());
     }
     table.dropClosed(chat::isSettled, nowMillis());
   }
 
   private List<String> news() {
-    return heard.stream().map(notice -> notice.news() + " " + notice.alert().key()).toList();
+    return heard.stream()
+        .map(notification -> notification.news() + " " + notification.alert().key())
+        .toList();
   }
 
   private Alert last() {
@@ -543,8 +545,8 @@ class FromBeatToChatTest {
     pass(STEADY_SECONDS + 40);
 
     assertThat(heard)
-        .filteredOn(notice -> notice.news() == Update.CLOSED)
-        .map(notice -> notice.alert().ending())
+        .filteredOn(notification -> notification.news() == Update.CLOSED)
+        .map(notification -> notification.alert().ending())
         .containsExactly(Ending.FORGOTTEN, Ending.FORGOTTEN);
   }
 

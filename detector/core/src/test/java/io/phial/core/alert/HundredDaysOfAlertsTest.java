@@ -286,13 +286,13 @@ class HundredDaysOfAlertsTest {
             HealthSurvey.MachineWatch.NONE);
     table.step(survey.present(List.of()), nowMillis);
     chat.cutOff(isCutOff);
-    List<Notification> notices = chat.poll(table.alerts(), any -> false, nowMillis);
-    if (!notices.isEmpty()) {
+    List<Notification> notifications = chat.poll(table.alerts(), any -> false, nowMillis);
+    if (!notifications.isEmpty()) {
       chat.onAccepted(nowMillis);
     }
-    for (Notification notice : notices) {
-      if (notice.news() == Update.OPENED) {
-        opened.add(new Event(notice.alert().key(), second));
+    for (Notification notification : notifications) {
+      if (notification.news() == Update.OPENED) {
+        opened.add(new Event(notification.alert().key(), second));
       }
     }
     table.dropClosed(chat::isSettled, nowMillis);

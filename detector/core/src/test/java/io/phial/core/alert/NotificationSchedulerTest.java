@@ -14,7 +14,7 @@ class NotificationSchedulerTest {
 
   private final List<Alert> alerts = new ArrayList<>();
   private final Set<String> muted = new HashSet<>();
-  private NotificationScheduler notifier =
+  private NotificationScheduler scheduler =
       new NotificationScheduler(false, HOUR_MILLIS, false, NotificationScheduler.State.EMPTY);
   private long nowMillis = 1_000_000_000_000L;
   private boolean isAway;
@@ -57,7 +57,7 @@ class NotificationSchedulerTest {
   void shouldNotGatherNewsAgainOnTheNextNode() {
     open("a");
     assertThat(pass(4)).isEmpty();
-    notifier = new NotificationScheduler(false, HOUR_MILLIS, false, notifier.state());
+    scheduler = new NotificationScheduler(false, HOUR_MILLIS, false, scheduler.state());
     assertThat(pass(1)).hasSize(1);
   }
 
@@ -65,10 +65,10 @@ class NotificationSchedulerTest {
   void shouldTellOfAFailureThatEndedJustBeforeItWasCutOff() {
     open("a");
     close("a");
-    notifier.cutOff(true);
+    scheduler.cutOff(true);
     assertThat(pass(100)).containsExactly("OPENED a");
 
-    notifier.cutOff(false);
+    scheduler.cutOff(false);
     assertThat(pass(10)).containsExactly("CLOSED a");
   }
 
@@ -89,10 +89,10 @@ class NotificationSchedulerTest {
     assertThat(pass(10)).containsExactly("OPENED a");
     close("a");
     open("b");
-    notifier.cutOff(true);
+    scheduler.cutOff(true);
     assertThat(pass(100)).containsExactly("OPENED b");
 
-    notifier.cutOff(false);
+    scheduler.cutOff(false);
     assertThat(pass(10)).containsExactly("CLOSED a");
   }
 
@@ -109,12 +109,12 @@ class NotificationSchedulerTest {
   void shouldNotGatherNewsAgainWhenTheMajorityIsLostAgain() {
     pass(10);
     alerts.add(alert("a", 1, nowMillis - 10_000, 0));
-    notifier.cutOff(true);
+    scheduler.cutOff(true);
     assertThat(pass(1)).containsExactly("OPENED a");
   }
 
   private void beMirror() {
-    notifier =
+    scheduler =
         new NotificationScheduler(true, HOUR_MILLIS, false, NotificationScheduler.State.EMPTY);
   }
 
@@ -123,15 +123,15 @@ class NotificationSchedulerTest {
     List<String> messages = new ArrayList<>();
     for (int i = 0; i < seconds; i++) {
       nowMillis += 1_000;
-      List<NotificationScheduler.Notification> notices = poll();
-      requests += notices.isEmpty() ? 0 : 1;
-      if (!notices.isEmpty() && isAway) {
-        notifier.onFailed(retryAfterMillis, nowMillis);
-      } else if (!notices.isEmpty()) {
-        notifier.onAccepted(nowMillis);
+      List<NotificationScheduler.Notification> notifications = poll();
+      requests += notifications.isEmpty() ? 0 : 1;
+      if (!notifications.isEmpty() && isAway) {
+        scheduler.onFailed(retryAfterMillis, nowMillis);
+      } else if (!notifications.isEmpty()) {
+        scheduler.onAccepted(nowMillis);
         messages.add(
-            notices.stream()
-                .map(notice -> notice.news() + " " + notice.alert().key())
+            notifications.stream()
+                .map(notification -> notification.news() + " " + notification.alert().key())
                 .collect(Collectors.joining(", ")));
       }
     }
@@ -139,7 +139,7 @@ class NotificationSchedulerTest {
   }
 
   private List<NotificationScheduler.Notification> poll() {
-    return notifier.poll(alerts, alert -> muted.contains(alert.key()), nowMillis);
+    return scheduler.poll(alerts, alert -> muted.contains(alert.key()), nowMillis);
   }
 
   @Test
@@ -150,9 +150,9 @@ class NotificationSchedulerTest {
     assertThat(pass(60)).containsExactly("OPENED a, OPENED b");
     close("a");
     open("c");
-    assertThat(notifier.isSettled(alerts.get(0))).isFalse();
+    assertThat(scheduler.isSettled(alerts.get(0))).isFalse();
     assertThat(pass(600)).containsExactly("OPENED c, CLOSED a");
-    assertThat(alerts).map(notifier::isSettled).containsExactly(true, false, false);
+    assertThat(alerts).map(scheduler::isSettled).containsExactly(true, false, false);
   }
 
   @Test
@@ -170,11 +170,11 @@ class NotificationSchedulerTest {
   void shouldTellOfARelapseIfTheLastSenderHadCalledItResolved() {
     open("a");
     pass(60);
-    NotificationScheduler.State saved = notifier.state();
+    NotificationScheduler.State saved = scheduler.state();
     close("a");
     assertThat(pass(10)).containsExactly("CLOSED a");
 
-    notifier = new NotificationScheduler(false, HOUR_MILLIS, false, saved);
+    scheduler = new NotificationScheduler(false, HOUR_MILLIS, false, saved);
     open("a");
     assertThat(pass(60)).containsExactly("OPENED a");
   }
@@ -185,7 +185,7 @@ class NotificationSchedulerTest {
     pass(60);
     close("a");
     open("b");
-    notifier.cutOff(true);
+    scheduler.cutOff(true);
     isAway = true;
     pass(20);
     isAway = false;
@@ -212,7 +212,7 @@ class NotificationSchedulerTest {
 
   @Test
   void shouldNotRemindWhenRemindersAreOff() {
-    notifier = new NotificationScheduler(false, 0, false, NotificationScheduler.State.EMPTY);
+    scheduler = new NotificationScheduler(false, 0, false, NotificationScheduler.State.EMPTY);
     open("a");
     assertThat(pass(90_000)).containsExactly("OPENED a");
   }
@@ -233,14 +233,14 @@ class NotificationSchedulerTest {
       pass(100);
     }
     open("relapses");
-    assertThat(notifier.isFailing()).isTrue();
+    assertThat(scheduler.isFailing()).isTrue();
     assertThat(requests).isBetween(35, 45);
 
     isAway = false;
     assertThat(pass(600))
         .containsExactly("OPENED relapses, OPENED stays, MISSED flaps, CLOSED recovers");
-    assertThat(notifier.isFailing()).isFalse();
-    assertThat(alerts).allMatch(alert -> alert.isOpen() || notifier.isSettled(alert));
+    assertThat(scheduler.isFailing()).isFalse();
+    assertThat(alerts).allMatch(alert -> alert.isOpen() || scheduler.isSettled(alert));
     close("relapses");
     assertThat(pass(60)).containsExactly("CLOSED relapses");
   }
@@ -252,10 +252,10 @@ class NotificationSchedulerTest {
     retryAfterMillis = 300_000;
     pass(10);
     isAway = false;
-    assertThat(notifier.isFailing()).isTrue();
-    notifier = new NotificationScheduler(false, HOUR_MILLIS, false, notifier.state());
+    assertThat(scheduler.isFailing()).isTrue();
+    scheduler = new NotificationScheduler(false, HOUR_MILLIS, false, scheduler.state());
     assertThat(pass(290)).isEmpty();
-    assertThat(notifier.isFailing()).isTrue();
+    assertThat(scheduler.isFailing()).isTrue();
     assertThat(pass(10)).containsExactly("OPENED a");
   }
 
@@ -270,7 +270,7 @@ class NotificationSchedulerTest {
     assertThat(poll()).hasSize(1);
     assertThat(pass(60)).isEmpty();
 
-    notifier = new NotificationScheduler(false, HOUR_MILLIS, false, notifier.state());
+    scheduler = new NotificationScheduler(false, HOUR_MILLIS, false, scheduler.state());
     close("closes");
     assertThat(pass(600)).containsExactly("OPENED unanswered, CLOSED closes");
   }
@@ -282,7 +282,7 @@ class NotificationSchedulerTest {
     nowMillis += 1_000;
     assertThat(poll()).hasSize(1);
     close("a");
-    notifier.onAccepted(nowMillis);
+    scheduler.onAccepted(nowMillis);
     assertThat(pass(60)).containsExactly("CLOSED a");
   }
 
@@ -317,7 +317,7 @@ class NotificationSchedulerTest {
   }
 
   @Test
-  void shouldTellOfAFoldAgainOnceItHasStoppedGrowing() {
+  void shouldTellOfAGroupedAlertAgainOnceItHasStoppedGrowing() {
     alerts.add(alert("shop/", 12, nowMillis, 0));
     assertThat(pass(60)).containsExactly("OPENED shop/");
     change("shop/", 50, 0);
@@ -330,8 +330,8 @@ class NotificationSchedulerTest {
   }
 
   @Test
-  void shouldTellOfASecondMassDeathThatJoinsTheRestOfAFold() {
-    notifier = new NotificationScheduler(false, 0, false, NotificationScheduler.State.EMPTY);
+  void shouldTellOfASecondMassDeathThatJoinsTheRestOfAGroupedAlert() {
+    scheduler = new NotificationScheduler(false, 0, false, NotificationScheduler.State.EMPTY);
     alerts.add(alert("shop/", 500, nowMillis, 0));
     assertThat(pass(600)).containsExactly("OPENED shop/");
     for (int count : List.of(2, 500, 2, 500, 2)) {
@@ -348,9 +348,9 @@ class NotificationSchedulerTest {
     beMirror();
     open("a");
     assertThat(pass(10)).containsExactly("OPENED a");
-    NotificationScheduler.State state = notifier.state();
+    NotificationScheduler.State state = scheduler.state();
     assertThat(pass(600)).hasSize(10).containsOnly("REPEATED a");
-    assertThat(notifier.state()).isEqualTo(state);
+    assertThat(scheduler.state()).isEqualTo(state);
     muted.add("a");
     assertThat(pass(600)).containsExactly("MUTED a");
     muted.clear();
@@ -378,7 +378,7 @@ class NotificationSchedulerTest {
     pass(60);
     alerts.clear();
     pass(1);
-    assertThat(notifier.state().told()).isEmpty();
+    assertThat(scheduler.state().told()).isEmpty();
   }
 
   @Test

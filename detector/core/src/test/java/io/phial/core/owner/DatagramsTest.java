@@ -103,7 +103,7 @@ class DatagramsTest {
   }
 
   @Test
-  void shouldNotLetAnOldGoodbyeEndANewLife() {
+  void shouldNotLetAnOldGoodbyeEndANewIncarnation() {
     int session = beats(f.n3.register(udp(1)), 1);
     f.n3.goodbye(session, 2);
     int next = beats(f.n3.register(udp(1)), 1);

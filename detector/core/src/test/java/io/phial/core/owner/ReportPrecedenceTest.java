@@ -75,7 +75,7 @@ class ReportPrecedenceTest {
       String origin,
       long readMillis,
       long waitedMillis,
-      Priority gravity,
+      Priority priority,
       boolean isOutdated) {
     switch (known) {
       case "nothing" -> {}
@@ -83,7 +83,7 @@ class ReportPrecedenceTest {
       case "restored" -> precedence.onRestored("a", AT);
       default -> precedence.onDurableReport("a", report("n1", known, 0, 0), Priority.SUCCESS);
     }
-    assertThat(isOutdated(report(origin, sender, readMillis, waitedMillis), gravity))
+    assertThat(isOutdated(report(origin, sender, readMillis, waitedMillis), priority))
         .isEqualTo(isOutdated);
   }
 
@@ -107,7 +107,7 @@ class ReportPrecedenceTest {
   }
 
   @Test
-  void shouldStillProtectAStatementThatDidNotFit() {
+  void shouldStillProtectADurableReportThatDidNotFit() {
     precedence.onRestored("a", AT);
     IntStream.range(0, 1 << 15).forEach(i -> precedence.onDeath("c" + i, AT + SECOND));
     assertThat(precedence.durableReportAgeNanos("a", AT)).isEqualTo(-1);
@@ -115,8 +115,8 @@ class ReportPrecedenceTest {
     assertThat(isOutdated(report("n1", "http", 1, 0), Priority.BEAT)).isFalse();
   }
 
-  private boolean isOutdated(Delivery report, Priority gravity) {
+  private boolean isOutdated(Delivery report, Priority priority) {
     return precedence.isOutdated(
-        "a", report, gravity, Shard.SILENCE_UNKNOWN, false, false, report.readNanos());
+        "a", report, priority, Shard.SILENCE_UNKNOWN, false, false, report.readNanos());
   }
 }

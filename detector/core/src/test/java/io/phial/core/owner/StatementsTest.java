@@ -27,7 +27,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that a statement is confirmed only when it is safe, and that old news undoes none. */
+/**
+ * Tests that a durable report is confirmed only once it is on disk, and that no outdated report
+ * undoes it.
+ */
 class StatementsTest {
   private final ClusterFixture f = new ClusterFixture();
 
@@ -128,7 +131,7 @@ class StatementsTest {
   }
 
   @Test
-  void shouldKeepAStatementAfterItsSenderHasStoppedWaiting() {
+  void shouldRetryADurableReportAfterItsSenderHasStoppedWaiting() {
     Connection client = f.n3.connect(tcp(1));
     f.n1.isFrozen = true;
     List<Reply> replies = client.goodbye();
@@ -217,7 +220,7 @@ class StatementsTest {
   }
 
   @Test
-  void shouldRepeatAStatementThatFoundTheOwnersQueueFull() {
+  void shouldRepeatADurableReportThatFoundTheOwnersQueueFull() {
     Connection client = f.n3.connect(tcp(1));
     f.n1.isQueueFull = true;
     List<Reply> replies = client.goodbye();
@@ -348,14 +351,14 @@ class StatementsTest {
   }
 
   @Test
-  void shouldNotEndANewLifeWithAnOldGoodbye() {
+  void shouldNotEndANewIncarnationWithAnOldGoodbye() {
     f.n3.request(http(udp(2)));
     assertThat(f.n2.request(goodbye(), 10 * SECOND)).containsExactly(Status.OUTDATED);
     assertThat(f.verdicts()).containsExactly(ALIVE);
   }
 
   @Test
-  void shouldReportACrashDespiteTheLateGoodbyeOfAnEarlierLife() {
+  void shouldReportACrashDespiteTheLateGoodbyeOfAnEarlierIncarnation() {
     Connection old = f.n3.connect(tcp(900));
     f.cut(f.n3, f.n1);
     f.cut(f.n3, f.n2);

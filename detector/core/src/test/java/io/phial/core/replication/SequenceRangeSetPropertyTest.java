@@ -56,7 +56,7 @@ class SequenceRangeSetPropertyTest {
         .toList();
   }
 
-  /** Returns the fewest spans that cover some rows. Digests need this one form of each set. */
+  /** Returns the fewest ranges that cover some rows. Digests need this one form of each set. */
   private static List<SequenceRange> ranges(List<SequenceRange> singles) {
     List<SequenceRange> sorted = new ArrayList<>(singles);
     sorted.sort(

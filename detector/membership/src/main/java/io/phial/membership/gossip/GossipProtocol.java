@@ -94,7 +94,7 @@ public final class GossipProtocol {
     running = true;
     lastInputNanos = nowNanos;
     health.start(joining.seeds().isEmpty() && !more, nowNanos);
-    gossipSender.health(health.ill().code);
+    gossipSender.health(health.impairment().code);
     heartbeats.start(nowNanos + random.nextLong(options.intervalNanos()));
     antiEntropy.start(nowNanos);
     pinger.start(nowNanos);
@@ -120,10 +120,10 @@ public final class GossipProtocol {
       if (beat == null) {
         greet(from);
       } else {
-        onSpoken(from, beat, shortBeat.wanted(), nowNanos);
+        onFrameWithSender(from, beat, shortBeat.wanted(), nowNanos);
       }
-    } else if (frame instanceof Frame.WithSender spoken) {
-      onSpoken(from, spoken, frame instanceof Frame.Beat, nowNanos);
+    } else if (frame instanceof Frame.WithSender withSender) {
+      onFrameWithSender(from, withSender, frame instanceof Frame.Beat, nowNanos);
     }
     // The tick waits until the queued frames are read, which can take seconds when many nodes join.
     if (heartbeats.isOverdue(nowNanos)) {
@@ -132,7 +132,8 @@ public final class GossipProtocol {
     gossipSender.flush(nowNanos);
   }
 
-  private void onSpoken(Endpoint from, Frame.WithSender frame, boolean echoWanted, long nowNanos) {
+  private void onFrameWithSender(
+      Endpoint from, Frame.WithSender frame, boolean echoWanted, long nowNanos) {
     Frame.SenderId by = frame.from();
     if (frame instanceof Frame.Inquiry inquiry) {
       onInquiry(from, inquiry);
@@ -158,7 +159,7 @@ public final class GossipProtocol {
       onStates(by, sync.states(), nowNanos);
     } else if (frame instanceof Frame.Ping ping && !ping.answer()) {
       // The sender may know of this node before this one knows of it.
-      gossipSender.send(from, new Frame.Ping(gossipSender.speaker(), true));
+      gossipSender.send(from, new Frame.Ping(gossipSender.senderId(), true));
     }
     RosterEntry peer = recognise(from, by, nowNanos);
     if (peer == null) {
@@ -167,15 +168,15 @@ public final class GossipProtocol {
     if (peer.isHeldSilent() && (!peer.observed || frame instanceof Frame.Ping)) {
       // This node may have missed an update from the peer's observers. Let the peer refute the
       // verdict.
-      tellOff(peer, from, nowNanos);
+      sendVerdict(peer, from, nowNanos);
     }
     if (frame instanceof Frame.Beat beat) {
       onBeat(peer, from, beat, echoWanted, nowNanos);
     } else {
       onOther(peer, frame, nowNanos);
     }
-    if (frame instanceof Frame.WithRumours gossiping && !gossiping.rumours().isEmpty()) {
-      for (Rumour rumour : gossiping.rumours()) {
+    if (frame instanceof Frame.WithRumours withRumours && !withRumours.rumours().isEmpty()) {
+      for (Rumour rumour : withRumours.rumours()) {
         news.onRumour(by, from, rumour, nowNanos);
       }
       assignments.update(nowNanos);
@@ -192,7 +193,7 @@ public final class GossipProtocol {
       owner = known != null && holdsItsId(known) ? known.node : null;
     }
     Frame.InquiryReply reply =
-        PreJoinDiscovery.answer(gossipSender.speaker(), gossipSender.self(), inquiry, owner);
+        PreJoinDiscovery.answer(gossipSender.senderId(), gossipSender.self(), inquiry, owner);
     if (reply.holder() != null) {
       outbox.idTaken(reply.holder(), inquiry.node());
     }
@@ -261,7 +262,7 @@ public final class GossipProtocol {
     }
     news.onAlive(peer.node, by.birth(), by.incarnation(), nowNanos);
     if (peer.isGone()) {
-      tellOff(peer, from, nowNanos);
+      sendVerdict(peer, from, nowNanos);
       return null;
     }
     peer.heard = true;
@@ -279,7 +280,7 @@ public final class GossipProtocol {
   }
 
   /** Sends a peer the verdict against it, so that it can refute it. */
-  private void tellOff(RosterEntry peer, Endpoint to, long nowNanos) {
+  private void sendVerdict(RosterEntry peer, Endpoint to, long nowNanos) {
     PeerObservation watch = roster.watch(peer);
     if (!watch.told || nowNanos - watch.toldNanos >= options.intervalNanos() / 2) {
       watch.told = true;
@@ -326,7 +327,7 @@ public final class GossipProtocol {
     boolean wasAway = peer.phi(nowNanos) >= options.outagePhi();
     watch.onBeat(beat.sequence(), nowNanos, paused || wasAway);
     heartbeats.echo(peer, echoWanted);
-    news.tellEpitaph(peer);
+    news.sendDeathNotice(peer);
     if (!peer.observed) {
       return;
     }
@@ -336,7 +337,7 @@ public final class GossipProtocol {
       gossipSender.tell(from, RumourHandler.gone(peer));
     }
     if (peer.state != PeerState.ALIVE) {
-      roster.relent(peer, peer.phi(nowNanos), NodeReasonText.beatsAgain(silence), nowNanos);
+      roster.clearSuspicion(peer, peer.phi(nowNanos), NodeReasonText.beatsAgain(silence), nowNanos);
     }
   }
 
@@ -378,8 +379,9 @@ public final class GossipProtocol {
   private boolean mayAccuseOfRefusal() {
     // A refused connection is reliable evidence even if this node is deaf or lossy, but not after a
     // stall.
-    LocalHealth.Impairment ill = health.ill();
-    return ill != LocalHealth.Impairment.STARTING && ill != LocalHealth.Impairment.RECOVERING;
+    LocalHealth.Impairment impairment = health.impairment();
+    return impairment != LocalHealth.Impairment.STARTING
+        && impairment != LocalHealth.Impairment.RECOVERING;
   }
 
   private void onAccepted(RosterEntry peer, long nowNanos) {
@@ -444,7 +446,7 @@ public final class GossipProtocol {
     assignments.update(nowNanos);
     boolean wasImpaired = health.isImpaired();
     health.update(heartbeats.nextSequence(), nowNanos);
-    gossipSender.health(health.ill().code);
+    gossipSender.health(health.impairment().code);
     if (wasImpaired && !health.isImpaired()) {
       antiEntropy.hurry(nowNanos);
     }
@@ -473,7 +475,7 @@ public final class GossipProtocol {
       health.recover(heartbeats.nextSequence(), nowNanos);
       pauses.onResumed(nowNanos);
       pinger.onStall(nowNanos);
-      gossipSender.health(health.ill().code);
+      gossipSender.health(health.impairment().code);
       for (RosterEntry peer : roster.peers()) {
         peer.shift(gap - options.tickNanos());
         if (peer.watch != null) {
@@ -522,14 +524,14 @@ public final class GossipProtocol {
     }
     for (RosterEntry peer : roster.peers()) {
       if (!peer.isGone()) {
-        gossipSender.send(peer.node.gossip(), new Frame.Leave(gossipSender.speaker()));
+        gossipSender.send(peer.node.gossip(), new Frame.Leave(gossipSender.senderId()));
       }
     }
     if (roster.peers().isEmpty()) {
       // The seeds may list this node, although none of their answers has reached it.
       joining
           .seeds()
-          .forEach(seed -> gossipSender.send(seed, new Frame.Leave(gossipSender.speaker())));
+          .forEach(seed -> gossipSender.send(seed, new Frame.Leave(gossipSender.senderId())));
     }
     running = false;
     left = true;
@@ -551,7 +553,7 @@ public final class GossipProtocol {
             false,
             !left,
             pausing,
-            pausing && !isImpaired() ? pauses.reason() : health.ill().reason));
+            pausing && !isImpaired() ? pauses.reason() : health.impairment().reason));
     for (RosterEntry peer : roster.peers()) {
       if (peer.listed != null) {
         members.add(peer.toMember(options.intervalNanos(), pauses.reason(), nowNanos));

@@ -74,7 +74,7 @@ final class GossipSender {
     return health;
   }
 
-  Frame.SenderId speaker() {
+  Frame.SenderId senderId() {
     return new Frame.SenderId(self.id(), birth, incarnation);
   }
 
@@ -90,9 +90,9 @@ final class GossipSender {
   }
 
   /** Refutes a rumour about this node by moving to a higher incarnation. */
-  void outlive(long told, boolean ofAnotherLife) {
+  void refute(long told, boolean ofAnotherProcess) {
     incarnation = Math.max(incarnation + 1, told + 1);
-    if (ofAnotherLife) {
+    if (ofAnotherProcess) {
       birth = incarnation;
     }
     // Peers do not know the new incarnation's short name yet.
@@ -120,7 +120,7 @@ final class GossipSender {
   }
 
   void tell(Endpoint to, Rumour... what) {
-    send(to, new Frame.Gossip(speaker(), health, List.of(what)));
+    send(to, new Frame.Gossip(senderId(), health, List.of(what)));
   }
 
   /** Broadcasts a rumour. In large clusters, the first recipients relay it. */
@@ -164,12 +164,12 @@ final class GossipSender {
   }
 
   void join(Endpoint to) {
-    send(to, new Frame.Join(speaker(), self));
+    send(to, new Frame.Join(senderId(), self));
   }
 
   /** Makes a node exchange rosters with this one, if they differ. */
   void compareRosters(Endpoint to) {
-    send(to, new Frame.Digest(speaker(), roster.digest(incarnation)));
+    send(to, new Frame.Digest(senderId(), roster.digest(incarnation)));
   }
 
   /** Answers a known node's join with only its entry, this node's, and those of its observers. */
@@ -185,13 +185,13 @@ final class GossipSender {
         RosterSyncEntry state = Roster.state(observer);
         int bytes = FrameCodec.bytesMax(states) + state.bytesMax();
         if (bytes > FrameCodec.DATAGRAM_BYTES_MAX && !states.isEmpty()) {
-          send(to, new Frame.JoinReply(speaker(), states));
+          send(to, new Frame.JoinReply(senderId(), states));
           states = new ArrayList<>();
         }
         states.add(state);
       }
     }
-    send(to, new Frame.JoinReply(speaker(), states));
+    send(to, new Frame.JoinReply(senderId(), states));
   }
 
   /**
@@ -218,7 +218,7 @@ final class GossipSender {
         first.add(state);
       }
     }
-    send(to, new Frame.JoinReply(speaker(), first));
+    send(to, new Frame.JoinReply(senderId(), first));
     if (next < peers.size() && joined.left(nowNanos) > 0) {
       joined.spend((double) (peers.size() - next) * RosterAntiEntropy.ROW_BYTES);
       sync(to, false, next);
@@ -241,11 +241,11 @@ final class GossipSender {
         continue;
       }
       if (states.size() == STREAM_ROWS_MAX) {
-        outbox.stream(to, new Frame.Sync(speaker(), false, states));
+        outbox.stream(to, new Frame.Sync(senderId(), false, states));
         states = new ArrayList<>();
       }
       states.add(Roster.state(peers.get(i)));
     }
-    outbox.stream(to, new Frame.Sync(speaker(), answer, states));
+    outbox.stream(to, new Frame.Sync(senderId(), answer, states));
   }
 }

@@ -17,15 +17,15 @@ final class HeartbeatExchange {
    * Short beats carry a 16-bit sequence number. After a gap this long, require a full beat to avoid
    * ambiguity.
    */
-  private static final int TELLABLE_BEATS = 1 << 14;
+  private static final int UNAMBIGUOUS_BEATS = 1 << 14;
 
   /** Maximum number of cached short names. The cache is cleared when it is full. */
-  private static final int LIVES_MAX = 1024;
+  private static final int SHORT_NAMES_MAX = 1024;
 
-  private record PeerIncarnation(RosterEntry peer, Frame.SenderId speaker) {
+  private record PeerIncarnation(RosterEntry peer, Frame.SenderId senderId) {
     /** Whether its peer has restarted, or this node no longer keeps track of its beats. */
     boolean isOver() {
-      return peer.watch == null || peer.birth != speaker.birth();
+      return peer.watch == null || peer.birth != senderId.birth();
     }
   }
 
@@ -36,7 +36,7 @@ final class HeartbeatExchange {
   private final LocalHealth health;
   private final Pinger pinger;
   private final long[] sentNanos = new long[SENT_MAX];
-  private final Map<Integer, PeerIncarnation> lives = new HashMap<>();
+  private final Map<Integer, PeerIncarnation> byShortName = new HashMap<>();
   private List<RosterEntry> lastTargets = List.of();
   private long sequence;
   private long dueNanos;
@@ -124,7 +124,7 @@ final class HeartbeatExchange {
     if (watch.acquainted) {
       boolean recent = hold < Frame.ShortBeat.HOLD_NANOS_MAX;
       return new Frame.ShortBeat(
-          Frame.ShortBeat.life(gossipSender.speaker()),
+          Frame.ShortBeat.life(gossipSender.senderId()),
           (int) sequence & 0xFFFF,
           echo >= 0 && recent ? (int) echo & 0xFF : -1,
           hold,
@@ -136,7 +136,7 @@ final class HeartbeatExchange {
       watch.introducedSequence = sequence;
     }
     return new Frame.Beat(
-        gossipSender.speaker(),
+        gossipSender.senderId(),
         sequence,
         options.intervalNanos(),
         echo,
@@ -153,14 +153,14 @@ final class HeartbeatExchange {
    * Expands a short beat, or returns null if its short name or sequence number cannot be resolved.
    */
   Frame.@Nullable Beat expand(Frame.ShortBeat beat, long nowNanos) {
-    PeerIncarnation life = lives.get(beat.life());
-    PeerObservation watch = life == null ? null : life.peer.watch;
-    if (life == null || watch == null || life.isOver()) {
-      lives.remove(beat.life());
+    PeerIncarnation sender = byShortName.get(beat.life());
+    PeerObservation watch = sender == null ? null : sender.peer.watch;
+    if (sender == null || watch == null || sender.isOver()) {
+      byShortName.remove(beat.life());
       return null;
     }
     long last = watch.sequence;
-    boolean old = nowNanos - watch.beatNanos > TELLABLE_BEATS * options.intervalNanos();
+    boolean old = nowNanos - watch.beatNanos > UNAMBIGUOUS_BEATS * options.intervalNanos();
     if (last < 0 || old) {
       return null;
     }
@@ -171,7 +171,7 @@ final class HeartbeatExchange {
       echo = ours - ((ours - beat.echoSequence()) & 0xFF);
     }
     return new Frame.Beat(
-        life.speaker,
+        sender.senderId,
         Math.max(0, newest),
         options.intervalNanos(),
         echo,
@@ -181,15 +181,15 @@ final class HeartbeatExchange {
   }
 
   /** Caches the short name of a full beat's sender. */
-  void learn(RosterEntry peer, Frame.SenderId speaker) {
-    int name = Frame.ShortBeat.life(speaker);
-    if (!lives.containsKey(name)) {
-      lives.values().removeIf(PeerIncarnation::isOver);
+  void learn(RosterEntry peer, Frame.SenderId senderId) {
+    int name = Frame.ShortBeat.life(senderId);
+    if (!byShortName.containsKey(name)) {
+      byShortName.values().removeIf(PeerIncarnation::isOver);
     }
-    if (lives.size() >= LIVES_MAX) {
-      lives.clear();
+    if (byShortName.size() >= SHORT_NAMES_MAX) {
+      byShortName.clear();
     }
-    lives.put(name, new PeerIncarnation(peer, speaker));
+    byShortName.put(name, new PeerIncarnation(peer, senderId));
   }
 
   /** Occasionally echoes a beat from a peer that gets no beats from this node. */
@@ -200,7 +200,7 @@ final class HeartbeatExchange {
       gossipSender.send(
           peer.node.gossip(),
           new Frame.Echo(
-              gossipSender.speaker(), watch.sequence, 0, gossipSender.health(), rumours));
+              gossipSender.senderId(), watch.sequence, 0, gossipSender.health(), rumours));
     }
   }
 

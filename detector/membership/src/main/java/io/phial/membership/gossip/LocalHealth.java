@@ -33,7 +33,7 @@ final class LocalHealth {
   }
 
   private static final int STARTING_BEATS = 5;
-  private static final int LONELY_BEATS = 25;
+  private static final int ISOLATED_BEATS = 25;
   private static final int RECOVERING_BEATS = 6;
   private static final int HEARD_BEATS = 3;
   // Peers echo every 16th beat, or every beat once echoes are overdue.
@@ -43,26 +43,26 @@ final class LocalHealth {
   private final GossipOptions options;
   private final ObserverAssignments assignments;
   private boolean starting = true;
-  private boolean lonely = true;
+  private boolean startedAlone = true;
   private boolean recovering;
   private boolean wasDeaf;
   private long startNanos;
   private long recoverNanos;
   private long recoverSequence;
   private long judgeNanos;
-  private Impairment ill = Impairment.STARTING;
+  private Impairment impairment = Impairment.STARTING;
 
   LocalHealth(GossipOptions options, ObserverAssignments assignments) {
     this.options = options;
     this.assignments = assignments;
   }
 
-  Impairment ill() {
-    return ill;
+  Impairment impairment() {
+    return impairment;
   }
 
   boolean isImpaired() {
-    return ill != Impairment.NONE;
+    return impairment != Impairment.NONE;
   }
 
   /** True while sockets may still hold frames that arrived during a stall. */
@@ -97,7 +97,7 @@ final class LocalHealth {
   void start(boolean alone, long nowNanos) {
     startNanos = nowNanos;
     judgeNanos = nowNanos;
-    lonely = alone;
+    startedAlone = alone;
   }
 
   /** Delays judging after a short pause, so that queued frames are read first. */
@@ -113,7 +113,7 @@ final class LocalHealth {
     recovering = true;
     recoverSequence = nextSequence;
     recoverNanos = nowNanos;
-    ill = starting ? Impairment.STARTING : Impairment.RECOVERING;
+    impairment = starting ? Impairment.STARTING : Impairment.RECOVERING;
     onStall(nowNanos);
   }
 
@@ -127,15 +127,15 @@ final class LocalHealth {
     starting = starting && !hasStarted(nowNanos);
     recovering = recovering && !hasRecovered(nowNanos);
     if (starting) {
-      ill = Impairment.STARTING;
+      impairment = Impairment.STARTING;
     } else if (deaf) {
-      ill = Impairment.DEAF;
+      impairment = Impairment.DEAF;
     } else if (recovering) {
-      ill = Impairment.RECOVERING;
+      impairment = Impairment.RECOVERING;
     } else if (isLossy()) {
-      ill = Impairment.LOSSY;
+      impairment = Impairment.LOSSY;
     } else {
-      ill = isMute(nextSequence, nowNanos) ? Impairment.MUTE : Impairment.NONE;
+      impairment = isMute(nextSequence, nowNanos) ? Impairment.MUTE : Impairment.NONE;
     }
   }
 
@@ -148,10 +148,10 @@ final class LocalHealth {
       primed += watch != null && watch.beats >= GossipOptions.PRIMED_BEATS ? 1 : 0;
     }
     if (observed == 0) {
-      return beats >= (lonely ? STARTING_BEATS : LONELY_BEATS);
+      return beats >= (startedAlone ? STARTING_BEATS : ISOLATED_BEATS);
     }
     // The remaining peers may never return. A node that hears none moves on from STARTING to DEAF.
-    boolean most = 2 * (primed + 1) > observed + 1 || beats >= LONELY_BEATS;
+    boolean most = 2 * (primed + 1) > observed + 1 || beats >= ISOLATED_BEATS;
     return beats >= STARTING_BEATS && most;
   }
 

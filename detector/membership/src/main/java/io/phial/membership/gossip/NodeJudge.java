@@ -258,7 +258,7 @@ final class NodeJudge {
           || (subject.state == PeerState.UNREACHABLE && tally.voucher != null)) {
         String reason =
             NodeReasonText.acquitted(subject, tally.voucher, gossipSender.self().id(), nowNanos);
-        roster.relent(subject, tally.phi, reason, nowNanos);
+        roster.clearSuspicion(subject, tally.phi, reason, nowNanos);
       }
       return;
     }

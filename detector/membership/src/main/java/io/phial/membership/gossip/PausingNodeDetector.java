@@ -84,7 +84,7 @@ final class PausingNodeDetector {
     long others = roster.peers().stream().filter(RosterEntry::isListedLive).count();
     return 2 * others > roster.expected()
         && others >= options.quorum()
-        && health.ill() != LocalHealth.Impairment.DEAF;
+        && health.impairment() != LocalHealth.Impairment.DEAF;
   }
 
   private void report(boolean pausing, long nowNanos) {

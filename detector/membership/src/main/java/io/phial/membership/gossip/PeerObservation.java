@@ -15,7 +15,7 @@ final class PeerObservation {
   private static final int LOST_MAX = 8;
 
   /** How many times to notify a returning node that it was declared dead. */
-  static final int EPITAPHS = 5;
+  static final int DEATH_NOTICES = 5;
 
   final RosterEntry peer;
 
@@ -49,7 +49,7 @@ final class PeerObservation {
   long accusedNanos;
   double accusedPhi;
   int accusations;
-  @Nullable Rumour epitaph;
+  @Nullable Rumour deathNotice;
   int deathNoticesLeft;
   boolean told;
   long toldNanos;
@@ -113,7 +113,7 @@ final class PeerObservation {
     acquainted = false;
   }
 
-  void acquit() {
+  void clearAccusations() {
     votes.values().removeIf(vote -> !vote.isVouch());
     accused = false;
     accusations = 0;

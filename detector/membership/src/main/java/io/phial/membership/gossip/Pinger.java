@@ -197,7 +197,7 @@ final class Pinger {
 
   private void tellReached(RosterEntry asker, List<Long> subjects) {
     gossipSender.send(
-        asker.node.gossip(), new Frame.PingRequest(gossipSender.speaker(), true, subjects));
+        asker.node.gossip(), new Frame.PingRequest(gossipSender.senderId(), true, subjects));
   }
 
   /**
@@ -275,7 +275,7 @@ final class Pinger {
   private void send(RosterEntry peer, long nowNanos) {
     pingsLeft--;
     peer.pingNanos = nowNanos;
-    gossipSender.send(peer.node.gossip(), new Frame.Ping(gossipSender.speaker(), false));
+    gossipSender.send(peer.node.gossip(), new Frame.Ping(gossipSender.senderId(), false));
   }
 
   private void pingSuccessor(long nowNanos) {
@@ -332,7 +332,7 @@ final class Pinger {
     if (!subjects.isEmpty()) {
       var request =
           new Frame.PingRequest(
-              gossipSender.speaker(),
+              gossipSender.senderId(),
               false,
               RandomSamples.of(subjects, Frame.PingRequest.SUBJECTS_MAX, random));
       List<RosterEntry> near = roster.peers().stream().filter(Pinger::isNear).toList();

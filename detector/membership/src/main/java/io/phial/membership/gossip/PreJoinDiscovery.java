@@ -29,7 +29,7 @@ public final class PreJoinDiscovery {
   private static final int FOUND_MAX = 1_024;
 
   private final NodeInfo self;
-  private final Frame.SenderId speaker;
+  private final Frame.SenderId senderId;
   private final BiConsumer<Endpoint, Frame> send;
   private final Map<Endpoint, Long> heardInRound = new HashMap<>();
   private long round;
@@ -48,7 +48,7 @@ public final class PreJoinDiscovery {
    */
   public PreJoinDiscovery(NodeInfo self, long incarnation, BiConsumer<Endpoint, Frame> send) {
     this.self = self;
-    this.speaker = new Frame.SenderId(self.id(), incarnation, incarnation);
+    this.senderId = new Frame.SenderId(self.id(), incarnation, incarnation);
     this.send = send;
   }
 
@@ -71,7 +71,7 @@ public final class PreJoinDiscovery {
     askedNanos = nowNanos;
     round++;
     heardInRound.values().removeIf(heard -> round - heard > SILENT_ROUNDS_MAX);
-    seeds.forEach(seed -> send.accept(seed, new Frame.Inquiry(speaker, self)));
+    seeds.forEach(seed -> send.accept(seed, new Frame.Inquiry(senderId, self)));
   }
 
   /** Handles a verified frame. Ignores everything except inquiries and their replies. */
@@ -80,7 +80,7 @@ public final class PreJoinDiscovery {
       if (!inquiry.node().gossip().equals(self.gossip())) {
         find(inquiry.node());
         NodeInfo owner = isBefore(inquiry) ? self : null;
-        send.accept(from, new Frame.InquiryReply(speaker, self, owner));
+        send.accept(from, new Frame.InquiryReply(senderId, self, owner));
       }
     } else if (frame instanceof Frame.InquiryReply reply) {
       find(reply.node());
@@ -101,10 +101,10 @@ public final class PreJoinDiscovery {
    * If two starting nodes share an id, the earlier one keeps it. The lower address breaks a tie.
    */
   private boolean isBefore(Frame.Inquiry other) {
-    if (!other.from().id().equals(speaker.id())) {
+    if (!other.from().id().equals(senderId.id())) {
       return false;
     }
-    int order = Long.compare(speaker.birth(), other.from().birth());
+    int order = Long.compare(senderId.birth(), other.from().birth());
     String own = self.gossip().toString();
     return order < 0 || (order == 0 && own.compareTo(other.node().gossip().toString()) < 0);
   }
@@ -125,8 +125,8 @@ public final class PreJoinDiscovery {
    * @param owner the live node that has the sender's id, or null
    */
   static Frame.InquiryReply answer(
-      Frame.SenderId speaker, NodeInfo self, Frame.Inquiry inquiry, @Nullable NodeInfo owner) {
+      Frame.SenderId senderId, NodeInfo self, Frame.Inquiry inquiry, @Nullable NodeInfo owner) {
     boolean elsewhere = owner != null && !owner.gossip().equals(inquiry.node().gossip());
-    return new Frame.InquiryReply(speaker, self, elsewhere ? owner : null);
+    return new Frame.InquiryReply(senderId, self, elsewhere ? owner : null);
   }
 }

@@ -171,7 +171,7 @@ final class Roster {
   }
 
   /** Marks a peer that is no longer silent as ALIVE, unless it is lossy or keeps pausing. */
-  void relent(RosterEntry peer, double phi, String reason, long nowNanos) {
+  void clearSuspicion(RosterEntry peer, double phi, String reason, long nowNanos) {
     PeerObservation watch = peer.watch;
     if (peer.state == PeerState.UNREACHABLE && watch != null && watch.lossState.isHeld()) {
       watch.lossState.sole = true;
@@ -221,7 +221,7 @@ final class Roster {
     peer.reason = reason;
     peer.fusedPhi = (float) phi;
     if (wasGone != peer.isGone()) {
-      peer.acquit();
+      peer.clearAccusations();
       peer.endPings();
       peer.relay = null;
       expected += wasGone ? 1 : -1;

@@ -155,9 +155,9 @@ final class RosterEntry {
   }
 
   /** Clears accusations about an earlier incarnation or state. */
-  void acquit() {
+  void clearAccusations() {
     if (watch != null) {
-      watch.acquit();
+      watch.clearAccusations();
       watch.lossState.clear();
     }
   }

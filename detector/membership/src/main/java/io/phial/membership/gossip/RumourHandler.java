@@ -19,7 +19,7 @@ final class RumourHandler {
   private final LossyPeerDetector lossyPeers;
   private final PausingNodeDetector pauses;
   private final GossipActions outbox;
-  private long buriedIncarnation = -1;
+  private long deadIncarnation = -1;
   private long twinsRefuted;
 
   RumourHandler(
@@ -97,15 +97,15 @@ final class RumourHandler {
   }
 
   private void onOwnState(RosterSyncEntry state, boolean gone) {
-    boolean otherLife = state.birth() != gossipSender.birth();
+    boolean isOtherProcess = state.birth() != gossipSender.birth();
     boolean newer = state.incarnation() > gossipSender.incarnation();
-    if (newer || (state.incarnation() == gossipSender.incarnation() && (gone || otherLife))) {
+    if (newer || (state.incarnation() == gossipSender.incarnation() && (gone || isOtherProcess))) {
       boolean isElsewhere = !state.node().gossip().equals(gossipSender.self().gossip());
       // An earlier process with this id is refuted once. Only a running one comes back.
-      if (otherLife && isElsewhere && ++twinsRefuted > 2) {
+      if (isOtherProcess && isElsewhere && ++twinsRefuted > 2) {
         outbox.idTaken(gossipSender.self(), state.node());
       }
-      returned(state.incarnation(), otherLife, gone);
+      returned(state.incarnation(), isOtherProcess, gone);
     }
   }
 
@@ -130,7 +130,7 @@ final class RumourHandler {
       return;
     }
     if (rumour instanceof Rumour.Accusation) {
-      gossipSender.outlive(rumour.incarnation(), false);
+      gossipSender.refute(rumour.incarnation(), false);
       gossipSender.tellObservers(gossipSender.alive());
     } else {
       returned(rumour.incarnation(), false, gone);
@@ -138,9 +138,9 @@ final class RumourHandler {
     gossipSender.tell(from, gossipSender.alive());
   }
 
-  private void returned(long told, boolean otherLife, boolean gone) {
-    boolean earlier = otherLife && told >= gossipSender.incarnation();
-    gossipSender.outlive(told, otherLife);
+  private void returned(long told, boolean isOtherProcess, boolean gone) {
+    boolean earlier = isOtherProcess && told >= gossipSender.incarnation();
+    gossipSender.refute(told, isOtherProcess);
     gossipSender.tellAll(gossipSender.alive());
     if (gone && !earlier) {
       learnOwnDeath(told);
@@ -149,8 +149,8 @@ final class RumourHandler {
 
   /** Publishes one event for each incarnation of this node that others declared dead. */
   private void learnOwnDeath(long incarnation) {
-    if (incarnation > buriedIncarnation) {
-      buriedIncarnation = incarnation;
+    if (incarnation > deadIncarnation) {
+      deadIncarnation = incarnation;
       outbox.event(
           new PeerEvent(
               gossipSender.self(),
@@ -238,14 +238,14 @@ final class RumourHandler {
     if (peer.isGone() && !reborn) {
       // The peer may not know that it was declared dead, so notify it.
       PeerObservation watch = roster.watch(peer);
-      watch.epitaph = gone(peer);
-      watch.deathNoticesLeft = PeerObservation.EPITAPHS;
+      watch.deathNotice = gone(peer);
+      watch.deathNoticesLeft = PeerObservation.DEATH_NOTICES;
     }
     if (reborn && !peer.isGone()) {
       roster.move(
           peer, PeerState.DEAD, peer.fusedPhi, NodeReasonText.replaced(incarnation), nowNanos);
     }
-    // Within one life, only the revision says which announcement is newer.
+    // Within one process, only the revision says which announcement is newer.
     NodeInfo next = reborn ? node : node.with(peer.node.announcement());
     if (!next.equals(peer.node)) {
       roster.moveTo(peer, next);
@@ -260,7 +260,7 @@ final class RumourHandler {
     }
     PeerObservation watch = peer.watch;
     if (watch != null) {
-      watch.acquit();
+      watch.clearAccusations();
       watch.defended = !reborn;
       watch.defendedNanos = nowNanos;
       if (reborn) {
@@ -270,7 +270,7 @@ final class RumourHandler {
     }
     boolean wasHeldSilent = peer.isGone() || peer.isHeldSilent();
     if (peer.state != PeerState.ALIVE) {
-      roster.relent(peer, 0, NodeReasonText.returned(incarnation), nowNanos);
+      roster.clearSuspicion(peer, 0, NodeReasonText.returned(incarnation), nowNanos);
     }
     roster.claim(peer);
     Rumour alive = new Rumour.Alive(node, birth, incarnation);
@@ -279,19 +279,19 @@ final class RumourHandler {
     } else {
       gossipSender.mention(alive);
     }
-    tellEpitaph(peer);
+    sendDeathNotice(peer);
   }
 
   /**
    * Notifies a returning node that it was declared dead. Repeats, because its socket buffers are
    * full after a pause.
    */
-  void tellEpitaph(RosterEntry peer) {
+  void sendDeathNotice(RosterEntry peer) {
     PeerObservation watch = peer.watch;
-    Rumour epitaph = watch == null ? null : watch.epitaph;
-    if (watch != null && epitaph != null && watch.deathNoticesLeft > 0) {
+    Rumour deathNotice = watch == null ? null : watch.deathNotice;
+    if (watch != null && deathNotice != null && watch.deathNoticesLeft > 0) {
       watch.deathNoticesLeft--;
-      gossipSender.tell(peer.node.gossip(), epitaph);
+      gossipSender.tell(peer.node.gossip(), deathNotice);
     }
   }
 

@@ -90,13 +90,16 @@ public final class GossipLoop extends VerticleBase {
           .collect(Collectors.toSet());
     }
 
-    /** Returns a copy with only this node, for nodes that gossip but share no store. */
+    /** Returns a copy with only this node, for nodes that gossip but share no view store. */
     public Snapshot alone(String id) {
       List<PeerStatus> own = members.stream().filter(m -> m.node().id().equals(id)).toList();
       return new Snapshot(own, impaired, true, incarnation, true, shutOut);
     }
 
-    /** Returns a copy for a node that remembers more nodes than gossip does, and lacks most. */
+    /**
+     * Returns a copy for a node that has more quorum members than gossip knows of, and reaches too
+     * few of them.
+     */
     public Snapshot inMinority() {
       return new Snapshot(members, impaired, false, incarnation, rosterMajority, shutOut);
     }
@@ -166,7 +169,7 @@ public final class GossipLoop extends VerticleBase {
    * Creates the loop. Deploying it opens the port. Then call {@link #discover}, {@link #confirmId}
    * and {@link #join}, in that order.
    *
-   * @param lastIncarnation of this node's previous run; 0 when unknown
+   * @param lastIncarnation of this node's previous process; 0 when unknown
    */
   public GossipLoop(
       Setup setup,

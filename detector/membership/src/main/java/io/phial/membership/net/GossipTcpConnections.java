@@ -69,7 +69,7 @@ final class GossipTcpConnections {
   private @Nullable NetServer server;
   private int outbound;
 
-  /** Creates the streams without opening the port. */
+  /** Creates an instance without opening the port. */
   GossipTcpConnections(
       Vertx vertx,
       int connectionsMax,

@@ -113,20 +113,20 @@ public final class AesGcmSeal implements FrameSeal {
     if (key == null) {
       throw new MalformedFrameException(Kind.WRONG_KEY, "no such key");
     }
-    long life = in.getLong();
+    long senderSalt = in.getLong();
     long number = WirePrimitives.readNumber(in, GcmKey.COUNTER_MAX);
     int length = in.remaining();
     if (length < TAG_BYTES) {
       throw new MalformedFrameException("truncated");
     }
     // Reject replays before decrypting. Record a new frame only after authenticating it.
-    if (!guard.isNew(life, number)) {
+    if (!guard.isNew(senderSalt, number)) {
       throw new MalformedFrameException(Kind.REPLAYED, "replayed frame");
     }
     for (GcmKey candidate : isNumbered ? List.of(key) : keys.values()) {
-      ByteBuffer body = decrypt(candidate, frame, frameStart, in, life, number);
+      ByteBuffer body = decrypt(candidate, frame, frameStart, in, senderSalt, number);
       if (body != null) {
-        guard.see(life, number);
+        guard.see(senderSalt, number);
         return body;
       }
     }
@@ -135,14 +135,14 @@ public final class AesGcmSeal implements FrameSeal {
 
   /** Returns null if the key is wrong. */
   private @Nullable ByteBuffer decrypt(
-      GcmKey key, ByteBuffer frame, int frameStart, ByteBuffer in, long life, long number) {
+      GcmKey key, ByteBuffer frame, int frameStart, ByteBuffer in, long senderSalt, long number) {
     int bodyStart = in.position();
     int length = in.remaining();
     byte[] sealed = length <= SCRATCH_BYTES ? scratch : new byte[length];
     in.get(bodyStart, sealed, 0, length);
     byte[] plain = length <= SCRATCH_BYTES ? opened : new byte[length];
     try {
-      Cipher cipher = key.opening(life, number);
+      Cipher cipher = key.opening(senderSalt, number);
       addClear(cipher, frame, frameStart, bodyStart);
       int plainLength = cipher.doFinal(sealed, 0, length, plain, 0);
       return ByteBuffer.wrap(plain, 0, plainLength);

@@ -77,9 +77,9 @@ public sealed interface Frame permits Frame.WithSender, Frame.ShortBeat, Frame.H
     public static final long HOLD_NANOS_MAX = 0xFFFFL * FrameBodyCodec.HOLD_UNIT_NANOS;
 
     /** Returns the short name for a node's incarnation. */
-    public static int life(SenderId speaker) {
-      long seed = speaker.birth() * 31 + speaker.incarnation();
-      return (int) Xxh64.hash(speaker.id(), seed);
+    public static int life(SenderId senderId) {
+      long seed = senderId.birth() * 31 + senderId.incarnation();
+      return (int) Xxh64.hash(senderId.id(), seed);
     }
   }
 
@@ -135,7 +135,7 @@ public sealed interface Frame permits Frame.WithSender, Frame.ShortBeat, Frame.H
   /**
    * Answers a join.
    *
-   * @param states the sender first, then as many rows as fit
+   * @param states the sender first, then as many entries as fit
    */
   record JoinReply(SenderId from, List<RosterSyncEntry> states) implements WithSender {}
 

@@ -113,16 +113,16 @@ final class FrameBodyCodec {
     return switch (type) {
       case BEAT -> readBeat(in);
       case ECHO -> readEcho(in);
-      case GOSSIP -> new Gossip(readSpeaker(in), readByte(in) & HEALTH_MAX, readRumours(in));
+      case GOSSIP -> new Gossip(readSenderId(in), readByte(in) & HEALTH_MAX, readRumours(in));
       case JOIN -> readJoin(in);
       case INQUIRY -> readInquiry(in);
       case INQUIRY_REPLY -> readInquiryReply(in);
-      case JOIN_REPLY -> new JoinReply(readSpeaker(in), readStates(in));
-      case SYNC -> new Sync(readSpeaker(in), readByte(in) != 0, readStates(in));
-      case LEAVE -> new Leave(readSpeaker(in));
+      case JOIN_REPLY -> new JoinReply(readSenderId(in), readStates(in));
+      case SYNC -> new Sync(readSenderId(in), readByte(in) != 0, readStates(in));
+      case LEAVE -> new Leave(readSenderId(in));
       case HELLO -> new Frame.Hello(readByte(in) != 0);
       case STREAM_PACKET -> StreamPacket.read(in);
-      case PING -> new Ping(readSpeaker(in), readByte(in) != 0);
+      case PING -> new Ping(readSenderId(in), readByte(in) != 0);
       case PING_REQUEST -> readPingRequest(in);
       case DIGEST -> readDigest(in);
       default -> throw new MalformedFrameException(Kind.UNKNOWN, "unknown frame type");
@@ -140,7 +140,7 @@ final class FrameBodyCodec {
   }
 
   private static InquiryReply readInquiryReply(ByteBuffer in) throws MalformedFrameException {
-    SenderId from = readSpeaker(in);
+    SenderId from = readSenderId(in);
     NodeInfo node = readNodeOf(from, in);
     return new InquiryReply(from, node, readByte(in) == 0 ? null : NodeInfoCodec.read(in));
   }
@@ -158,7 +158,7 @@ final class FrameBodyCodec {
   }
 
   private static Beat readBeat(ByteBuffer in) throws MalformedFrameException {
-    SenderId from = readSpeaker(in);
+    SenderId from = readSenderId(in);
     int flags = readByte(in);
     long sequence = WirePrimitives.readNumber(in, Long.MAX_VALUE);
     long interval = WirePrimitives.readNumber(in, INTERVAL_MILLIS_MAX) * Nanos.MILLI;
@@ -199,7 +199,7 @@ final class FrameBodyCodec {
   }
 
   private static Frame readPingRequest(ByteBuffer in) throws MalformedFrameException {
-    SenderId from = readSpeaker(in);
+    SenderId from = readSenderId(in);
     boolean answer = readByte(in) != 0;
     int count = readByte(in);
     if (count > Frame.PingRequest.SUBJECTS_MAX) {
@@ -214,7 +214,7 @@ final class FrameBodyCodec {
   }
 
   private static Digest readDigest(ByteBuffer in) throws MalformedFrameException {
-    SenderId from = readSpeaker(in);
+    SenderId from = readSenderId(in);
     WirePrimitives.need(in, Long.BYTES);
     return new Digest(from, in.getLong());
   }
@@ -225,7 +225,7 @@ final class FrameBodyCodec {
   }
 
   private static Echo readEcho(ByteBuffer in) throws MalformedFrameException {
-    SenderId from = readSpeaker(in);
+    SenderId from = readSenderId(in);
     int flags = readByte(in);
     long sequence = WirePrimitives.readNumber(in, Long.MAX_VALUE);
     long hold = WirePrimitives.readNumber(in, HOLD_MICROS_MAX) * NANOS_PER_MICRO;
@@ -233,12 +233,12 @@ final class FrameBodyCodec {
   }
 
   private static Join readJoin(ByteBuffer in) throws MalformedFrameException {
-    SenderId from = readSpeaker(in);
+    SenderId from = readSenderId(in);
     return new Join(from, readNodeOf(from, in));
   }
 
   private static Inquiry readInquiry(ByteBuffer in) throws MalformedFrameException {
-    SenderId from = readSpeaker(in);
+    SenderId from = readSenderId(in);
     return new Inquiry(from, readNodeOf(from, in));
   }
 
@@ -254,17 +254,17 @@ final class FrameBodyCodec {
   private static void writeHead(int type, SenderId from, ByteBuffer out) {
     out.put((byte) type);
     WirePrimitives.writeId(from.id(), out);
-    writeLife(from.birth(), from.incarnation(), out);
+    writeIncarnation(from.birth(), from.incarnation(), out);
   }
 
-  private static SenderId readSpeaker(ByteBuffer in) throws MalformedFrameException {
+  private static SenderId readSenderId(ByteBuffer in) throws MalformedFrameException {
     String id = WirePrimitives.readId(in);
     long incarnation = WirePrimitives.readNumber(in, Long.MAX_VALUE);
     return new SenderId(id, incarnation - WirePrimitives.readNumber(in, incarnation), incarnation);
   }
 
   /** Writes an incarnation and its offset from the birth. The offset usually takes one byte. */
-  static void writeLife(long birth, long incarnation, ByteBuffer out) {
+  static void writeIncarnation(long birth, long incarnation, ByteBuffer out) {
     WirePrimitives.writeNumber(incarnation, out);
     WirePrimitives.writeNumber(incarnation - birth, out);
   }
@@ -294,7 +294,7 @@ final class FrameBodyCodec {
     WirePrimitives.writeNumber(states.size(), out);
     for (RosterSyncEntry state : states) {
       NodeInfoCodec.write(state.node(), out);
-      writeLife(state.birth(), state.incarnation(), out);
+      writeIncarnation(state.birth(), state.incarnation(), out);
       out.put((byte) state.standing().code());
       out.put((byte) state.evidence().code());
     }

@@ -5,7 +5,7 @@ import java.util.Map;
 
 /**
  * Detects replayed frames. Keeps a sliding window of {@value #WINDOW_BITS} counters for each sender
- * salt (RFC 6479, section 2) and treats anything older as a replay. Beyond {@value #LIVES_MAX}
+ * salt (RFC 6479, section 2) and treats anything older as a replay. Beyond {@value #SALTS_MAX}
  * salts, it evicts the least recently used and counts the eviction. Not thread-safe.
  */
 public final class ReplayGuard {
@@ -13,7 +13,7 @@ public final class ReplayGuard {
   static final int WINDOW_BITS = 1024;
 
   /** Maximum number of tracked salts: {@value}. */
-  static final int LIVES_MAX = 4096;
+  static final int SALTS_MAX = 4096;
 
   // One block more than the window: the newest block is only partly filled.
   private static final int BLOCKS = WINDOW_BITS / Long.SIZE + 1;
@@ -23,12 +23,12 @@ public final class ReplayGuard {
     long highest = -1;
   }
 
-  private final Map<Long, Window> lives = new LinkedHashMap<>(64, 0.75f, true);
+  private final Map<Long, Window> salts = new LinkedHashMap<>(64, 0.75f, true);
   private long forgotten;
 
   /** True when a frame with this counter was not seen and is not too old to tell. */
-  boolean isNew(long life, long counter) {
-    Window window = lives.get(life);
+  boolean isNew(long salt, long counter) {
+    Window window = salts.get(salt);
     if (window == null || counter > window.highest) {
       return true;
     }
@@ -36,11 +36,11 @@ public final class ReplayGuard {
   }
 
   /** Records a counter that passed {@link #isNew}. Call only for authenticated frames. */
-  void see(long life, long counter) {
-    Window window = lives.get(life);
+  void see(long salt, long counter) {
+    Window window = salts.get(salt);
     if (window == null) {
       window = new Window();
-      lives.put(life, window);
+      salts.put(salt, window);
       forgetOldest();
     }
     if (counter > window.highest) {
@@ -50,9 +50,9 @@ public final class ReplayGuard {
   }
 
   private void forgetOldest() {
-    if (lives.size() > LIVES_MAX) {
-      Long oldest = lives.keySet().iterator().next();
-      lives.remove(oldest);
+    if (salts.size() > SALTS_MAX) {
+      Long oldest = salts.keySet().iterator().next();
+      salts.remove(oldest);
       forgotten++;
     }
   }
@@ -79,8 +79,8 @@ public final class ReplayGuard {
   }
 
   /** Number of tracked salts. */
-  public int lives() {
-    return lives.size();
+  public int salts() {
+    return salts.size();
   }
 
   /** Number of salts evicted because the table was full. */

@@ -1,8 +1,8 @@
 package io.phial.membership.wire;
 
 /**
- * A statement about one node, carried by beats and gossip. Rumours about an outdated incarnation
- * are ignored.
+ * A claim about one node, carried by beats and gossip. Rumours about an outdated incarnation are
+ * ignored.
  */
 public sealed interface Rumour {
   /** The id of the node this rumour is about. */

@@ -21,7 +21,7 @@ final class RumourCodec {
   private static final int ACCUSATION = 3;
   private static final int VOUCH = 4;
   private static final int PROBE_REQUEST = 5;
-  private static final int FRAIL = 6;
+  private static final int LOSSY = 6;
 
   private static final long CENTIPHI_MAX = 0x1FFFFF;
   private static final int OBSERVERS_MAX = 0x3FFF;
@@ -32,7 +32,7 @@ final class RumourCodec {
     if (rumour instanceof Alive alive) {
       out.put((byte) ALIVE);
       NodeInfoCodec.write(alive.node(), out);
-      FrameBodyCodec.writeLife(alive.birth(), alive.incarnation(), out);
+      FrameBodyCodec.writeIncarnation(alive.birth(), alive.incarnation(), out);
     } else if (rumour instanceof Verdict verdict) {
       writeHead(VERDICT, verdict, out);
       out.put((byte) verdict.standing().code());
@@ -55,7 +55,7 @@ final class RumourCodec {
       writeHead(PROBE_REQUEST, request, out);
       WirePrimitives.writeId(request.observer(), out);
     } else if (rumour instanceof Lossy lossy) {
-      writeHead(FRAIL, lossy, out);
+      writeHead(LOSSY, lossy, out);
       WirePrimitives.writeId(lossy.observer(), out);
       WirePrimitives.writeNumber(lossy.sequence(), out);
       WirePrimitives.writeNumber(Math.min(lossy.observers(), OBSERVERS_MAX), out);
@@ -76,7 +76,7 @@ final class RumourCodec {
     if (type == ALIVE) {
       return readAlive(in);
     }
-    if (type < ALIVE || type > FRAIL) {
+    if (type < ALIVE || type > LOSSY) {
       throw new MalformedFrameException(Kind.UNKNOWN, "unknown rumour type");
     }
     String subject = WirePrimitives.readId(in);
@@ -97,7 +97,7 @@ final class RumourCodec {
               WirePrimitives.readNumber(in, Long.MAX_VALUE));
       case VOUCH ->
           new Vouch(subject, incarnation, observer, WirePrimitives.readNumber(in, Long.MAX_VALUE));
-      case FRAIL -> readLossy(subject, incarnation, observer, in);
+      case LOSSY -> readLossy(subject, incarnation, observer, in);
       default -> new ProbeRequest(subject, incarnation, observer);
     };
   }

@@ -44,7 +44,7 @@ class AnnouncementTest {
   }
 
   @Test
-  void shouldTakeTheHighestRevisionOfOneLife() {
+  void shouldTakeTheHighestRevisionOfOneProcess() {
     hear(5, 6, 3);
     assertThat(metadata()).as("behind a higher incarnation").containsEntry("v", "3");
     hear(5, 10, 2);

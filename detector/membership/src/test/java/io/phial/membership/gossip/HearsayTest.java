@@ -30,13 +30,13 @@ final class HearsayTest {
 
   private void receive(String id, Frame frame) {
     membership.onFrame(new Endpoint("10.0.0.2", 7946), frame, 0);
-    membership.onFrame(new Endpoint("10.0.0.2", 7946), new Frame.Ping(speaker("n2"), true), 0);
+    membership.onFrame(new Endpoint("10.0.0.2", 7946), new Frame.Ping(senderId("n2"), true), 0);
     assertThat(membership.members(0)).anyMatch(member -> member.node().id().equals(id));
   }
 
   private List<String> told() {
     sent.clear();
-    receive("n2", new Frame.Sync(speaker("n2"), true, List.of()));
+    receive("n2", new Frame.Sync(senderId("n2"), true, List.of()));
     return sent.stream()
         .filter(Frame.Sync.class::isInstance)
         .flatMap(frame -> ((Frame.Sync) frame).states().stream())
@@ -44,7 +44,7 @@ final class HearsayTest {
         .toList();
   }
 
-  private static Frame.SenderId speaker(String id) {
+  private static Frame.SenderId senderId(String id) {
     return new Frame.SenderId(id, 5, 5);
   }
 
@@ -58,11 +58,11 @@ final class HearsayTest {
             row("n3", 3, GossipedNodeState.ALIVE),
             row("dead", 4, GossipedNodeState.DEAD),
             row("left", 5, GossipedNodeState.LEFT));
-    receive("dead", new Frame.Sync(speaker("n2"), false, roster));
+    receive("dead", new Frame.Sync(senderId("n2"), false, roster));
     assertThat(told()).containsExactlyInAnyOrder("n1", "n2", "n3");
-    receive("n3", new Frame.Leave(speaker("n3")));
+    receive("n3", new Frame.Leave(senderId("n3")));
     assertThat(told()).as("it saw this one go").containsExactlyInAnyOrder("n1", "n2", "n3");
-    receive("dead", new Frame.Sync(speaker("n2"), false, List.of(returned())));
+    receive("dead", new Frame.Sync(senderId("n2"), false, List.of(returned())));
     assertThat(told()).as("this one is back").contains("dead");
   }
 

@@ -158,8 +158,8 @@ final class PreJoinDiscoveryTest {
     takesPart(node("n1", 1), 5);
     GossipProtocol survivor = members.get(node("n1", 1).gossip());
     for (NodeInfo lost : List.of(node("n2", 2), node("n3", 3))) {
-      Frame.SenderId speaker = new Frame.SenderId(lost.id(), 5, 5);
-      survivor.onFrame(lost.gossip(), new Frame.Join(speaker, lost), nowNanos);
+      Frame.SenderId senderId = new Frame.SenderId(lost.id(), 5, 5);
+      survivor.onFrame(lost.gossip(), new Frame.Join(senderId, lost), nowNanos);
     }
     run(survivor, 600);
     PreJoinDiscovery replacement = starts(node("n2", 4), 6, node("n1", 1));

@@ -27,8 +27,8 @@ class PreJoinPhaseTest {
   }
 
   private void answer(NodeInfo holder) {
-    Frame.SenderId speaker = new Frame.SenderId(other.id(), 5, 5);
-    start.onFrame(other.gossip(), new Frame.InquiryReply(speaker, other, holder), now);
+    Frame.SenderId senderId = new Frame.SenderId(other.id(), 5, 5);
+    start.onFrame(other.gossip(), new Frame.InquiryReply(senderId, other, holder), now);
   }
 
   private void pass(double seconds) {

@@ -23,24 +23,24 @@ final class RandomFrames {
     return switch (random.nextInt(15)) {
       case 0 -> beat();
       case 1 ->
-          new Frame.Echo(speaker(), number(), hold(), random.nextInt(16), list(4, this::rumour));
-      case 2 -> new Frame.Gossip(speaker(), random.nextInt(16), list(64, this::rumour));
+          new Frame.Echo(senderId(), number(), hold(), random.nextInt(16), list(4, this::rumour));
+      case 2 -> new Frame.Gossip(senderId(), random.nextInt(16), list(64, this::rumour));
       case 3 -> join();
-      case 4 -> new Frame.JoinReply(speaker(), list(20, this::state));
-      case 5 -> new Frame.Sync(speaker(), random.nextBoolean(), list(300, this::state));
-      case 6 -> new Frame.Leave(speaker());
+      case 4 -> new Frame.JoinReply(senderId(), list(20, this::state));
+      case 5 -> new Frame.Sync(senderId(), random.nextBoolean(), list(300, this::state));
+      case 6 -> new Frame.Leave(senderId());
       case 7 -> packet();
-      case 8 -> new Frame.Ping(speaker(), random.nextBoolean());
+      case 8 -> new Frame.Ping(senderId(), random.nextBoolean());
       case 14 ->
-          new Frame.PingRequest(speaker(), random.nextBoolean(), list(100, random::nextLong));
-      case 9 -> new Frame.Digest(speaker(), random.nextLong());
+          new Frame.PingRequest(senderId(), random.nextBoolean(), list(100, random::nextLong));
+      case 9 -> new Frame.Digest(senderId(), random.nextLong());
       case 10 -> shortBeat();
       case 11 -> {
-        Frame.SenderId from = speaker();
+        Frame.SenderId from = senderId();
         yield new Frame.Inquiry(from, node(from.id()));
       }
       case 12 -> {
-        Frame.SenderId from = speaker();
+        Frame.SenderId from = senderId();
         NodeInfo holder = random.nextBoolean() ? node(id()) : null;
         yield new Frame.InquiryReply(from, node(from.id()), holder);
       }
@@ -53,7 +53,7 @@ final class RandomFrames {
     double phi = random.nextInt(2000) / 100.0;
     return switch (random.nextInt(6)) {
       case 0 -> {
-        Frame.SenderId life = speaker();
+        Frame.SenderId life = senderId();
         yield new Rumour.Alive(node(id()), life.birth(), life.incarnation());
       }
       case 1 ->
@@ -77,7 +77,7 @@ final class RandomFrames {
   private Frame beat() {
     boolean echo = random.nextBoolean();
     return new Frame.Beat(
-        speaker(),
+        senderId(),
         number(),
         random.nextInt(86_400_000) * 1_000_000L,
         echo ? number() : -1,
@@ -99,7 +99,7 @@ final class RandomFrames {
   }
 
   private Frame join() {
-    Frame.SenderId from = speaker();
+    Frame.SenderId from = senderId();
     return new Frame.Join(from, node(from.id()));
   }
 
@@ -122,7 +122,7 @@ final class RandomFrames {
   }
 
   private RosterSyncEntry state() {
-    Frame.SenderId life = speaker();
+    Frame.SenderId life = senderId();
     GossipedNodeState standing = standing(random.nextInt(4));
     AccusationKind evidence =
         random.nextBoolean() ? AccusationKind.SILENCE : AccusationKind.REFUSED;
@@ -154,7 +154,7 @@ final class RandomFrames {
     return new Endpoint(host, 1 + random.nextInt(65535));
   }
 
-  private Frame.SenderId speaker() {
+  private Frame.SenderId senderId() {
     long incarnation = number();
     return new Frame.SenderId(
         id(), incarnation - random.nextInt(100) % (incarnation + 1), incarnation);

@@ -37,13 +37,13 @@ final class ReplayGuardTest {
   @Test
   void shouldKeepLivesApartAndBounded() {
     ReplayGuard guard = new ReplayGuard();
-    for (long life = 0; life < ReplayGuard.LIVES_MAX + 5; life++) {
-      assertThat(guard.isNew(life, 3)).isTrue();
-      guard.see(life, 3);
+    for (long salt = 0; salt < ReplayGuard.SALTS_MAX + 5; salt++) {
+      assertThat(guard.isNew(salt, 3)).isTrue();
+      guard.see(salt, 3);
       // The first sender stays active and must not be evicted.
-      guard.see(0, 4 + life);
+      guard.see(0, 4 + salt);
     }
-    assertThat(guard.lives()).isEqualTo(ReplayGuard.LIVES_MAX);
+    assertThat(guard.salts()).isEqualTo(ReplayGuard.SALTS_MAX);
     assertThat(guard.forgotten()).isEqualTo(5);
     assertThat(guard.isNew(0, 4)).isFalse();
     assertThat(guard.isNew(1, 3)).isTrue();

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 /**
  * One node's replica of the cluster's facts and history. A write takes effect here at once, and
  * then goes to this node's disk and to all other nodes. Whoever acknowledges it waits for {@link
- * #awaitDurable} first. See {@code docs/how-it-works/memory.md}.
+ * #awaitDurable} first. See {@code docs/how-it-works/durability.md}.
  *
  * <p>Thread-safe, and no method blocks. Results and listeners run on the {@link Loop}. The methods
  * that begin with {@code on} must be called there.

@@ -1,11 +1,12 @@
 package io.phial.phi.model;
 
 /**
- * Reads and writes the fields of one sender's history, which fills {@value PhiModel#WORDS} longs.
+ * Reads and writes the fields of one sender's arrival history, which fills {@value PhiModel#WORDS}
+ * longs.
  *
  * <pre>
  *   word 0  last arrival
- *   word 1  interval (50 bits), odd gaps in a row (5), backlog (7), found out (1), unphased (1)
+ *   word 1  interval (50 bits), odd gaps in a row (5), backlog (7), overridden (1), unphased (1)
  *   word 2  remembered stall (float), loss rate (float)
  *   word 3  mean length of the odd gaps (float), unused (15), no first guess (1), gaps seen (16)
  * </pre>

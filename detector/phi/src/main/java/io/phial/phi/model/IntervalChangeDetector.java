@@ -1,7 +1,7 @@
 package io.phial.phi.model;
 
 /**
- * Finds out that a sender beats at another interval than it declared.
+ * Detects that a sender beats at another interval than it declared.
  *
  * <p>That takes gaps in a row that are within a quarter of each other, but more than a quarter off
  * the interval: three longer ones or four shorter ones. Two other causes are ruled out first:

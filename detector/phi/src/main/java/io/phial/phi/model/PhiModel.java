@@ -47,7 +47,7 @@ public final class PhiModel {
 
   // The following constants were fitted to the recordings of docs/qos.md.
   /** The loss rate averages over so many beats, and a stall fades to 1/e in as many. */
-  private static final int MEMORY_BEATS = 500;
+  private static final int WINDOW_BEATS = 500;
 
   /** A new history counts as so many punctual beats, so that one loss is not a rate of 50 %. */
   private static final int FIRST_BEATS = 10;
@@ -110,7 +110,7 @@ public final class PhiModel {
     ArrivalHistory.unphased(state, at, true);
   }
 
-  /** Replaces an interval that was just found out. The silence goes on. */
+  /** Replaces an interval that was just overridden. The silence goes on. */
   public static void revertInterval(long[] state, int at, long intervalNanos) {
     ArrivalHistory.intervalNanos(state, at, intervalNanos);
     ArrivalHistory.setIntervalOverridden(state, at, false);
@@ -139,7 +139,7 @@ public final class PhiModel {
       if (ArrivalHistory.intervalNanos(state, at) > intervalNanos) {
         unlearn(state, at, beats > 0);
       }
-    } else if (isTelling(state, at, gapNanos)) {
+    } else if (isInformative(state, at, gapNanos)) {
       learnStall(state, at, gapNanos);
       learnLoss(state, at, beats > 0 ? beats : beatsIn(gapNanos, intervalNanos));
     }
@@ -161,15 +161,15 @@ public final class PhiModel {
     }
   }
 
-  private static boolean isTelling(long[] state, int at, long gapNanos) {
+  private static boolean isInformative(long[] state, int at, long gapNanos) {
     long intervalNanos = ArrivalHistory.intervalNanos(state, at);
     // A very short gap comes from a queue that drains, and the stall before it is counted already.
     boolean isBurst = gapNanos < intervalNanos / 4;
     // A sender that never stalled, and then is silent beyond the ceiling, was really away.
-    boolean isAbsence =
+    boolean isOutage =
         gapNanos > SilenceLimits.ceilingNanos(intervalNanos)
             && ArrivalHistory.stallNanos(state, at) == 0;
-    return !isBurst && !isAbsence;
+    return !isBurst && !isOutage;
   }
 
   private static long beatsIn(long gapNanos, long intervalNanos) {
@@ -181,7 +181,7 @@ public final class PhiModel {
   /** Remembers the longest recent stall. One that follows another counts up to twice. */
   private static void learnStall(long[] state, int at, long gapNanos) {
     long intervalNanos = ArrivalHistory.intervalNanos(state, at);
-    double stallNanos = ArrivalHistory.stallNanos(state, at) * (1 - 1.0 / MEMORY_BEATS);
+    double stallNanos = ArrivalHistory.stallNanos(state, at) * (1 - 1.0 / WINDOW_BEATS);
     if (gapNanos > SilenceLimits.ONE_LOSS_INTERVALS * intervalNanos
         && lossPhi(state, at, gapNanos, false) > STALL_PHI) {
       double outageNanos =
@@ -197,7 +197,7 @@ public final class PhiModel {
   }
 
   private static void learnLoss(long[] state, int at, long beats) {
-    int gaps = Math.min(ArrivalHistory.gaps(state, at) + 1, MEMORY_BEATS);
+    int gaps = Math.min(ArrivalHistory.gaps(state, at) + 1, WINDOW_BEATS);
     ArrivalHistory.gaps(state, at, gaps);
     double rate = ArrivalHistory.lossRate(state, at);
     if (beats > 1 || rate > 0) {
@@ -269,7 +269,7 @@ public final class PhiModel {
       return OUTAGE_PHI / ((double) SilenceLimits.floorNanos(intervalNanos) / intervalNanos - 0.5);
     }
     int gaps = ArrivalHistory.gaps(state, at);
-    int trusted = ArrivalHistory.hasFirstGuess(state, at) ? gaps : MEMORY_BEATS;
+    int trusted = ArrivalHistory.hasFirstGuess(state, at) ? gaps : WINDOW_BEATS;
     double unseen = Math.min(UNSEEN_LOSSES / trusted, firstLossRate(intervalNanos));
     double margin = Math.sqrt(rate / gaps) + unseen;
     return -Math.log10(Math.min(LOSS_RATE_MAX, rate + margin));
@@ -340,7 +340,7 @@ public final class PhiModel {
     if (intervalNanos < INTERVAL_NANOS_MIN
         || intervalNanos > INTERVAL_NANOS_MAX
         || ArrivalHistory.gaps(read, 0) < FIRST_BEATS
-        || ArrivalHistory.gaps(read, 0) > MEMORY_BEATS
+        || ArrivalHistory.gaps(read, 0) > WINDOW_BEATS
         || !(ArrivalHistory.stallNanos(read, 0) >= 0
             && ArrivalHistory.stallNanos(read, 0) < SILENCE_NANOS_MAX)
         || !(ArrivalHistory.lossRate(read, 0) >= 0 && ArrivalHistory.lossRate(read, 0) <= 1)) {
