@@ -47,8 +47,8 @@ final class HealthServer {
     return new StatusHttpServer(address, port, paths);
   }
 
-  private Answer ready(EjectionLease own) {
-    return (reporter.hasStarted() && !own.isDelayed())
+  Answer ready(EjectionLease own) {
+    return (reporter.isDraining() || (reporter.hasStarted() && !own.isDelayed()))
         ? new Answer(own.isEjected() ? 503 : 200, own.note() + "\n")
         : new Answer(503, "not started\n");
   }

@@ -48,7 +48,6 @@ final class LivenessReporter {
   private volatile boolean leaving;
   private volatile boolean ending;
   private volatile BooleanSupplier isPodEnding = () -> false;
-  // A Service falls back on ending pods that are still ready.
   private volatile boolean isDraining;
   private volatile boolean isBeatingApart;
   private long birth;
@@ -340,6 +339,11 @@ final class LivenessReporter {
   /** True while an exit is not reported yet. A {@link #glance} after the wait reports it. */
   boolean isExitWaiting() {
     return exit != null;
+  }
+
+  /** True while the program of an ending pod still runs. A Service falls back on such pods. */
+  boolean isDraining() {
+    return isDraining;
   }
 
   /** True if the program has passed a check since it last started, and has not exited. */

@@ -364,7 +364,10 @@ class LivenessReporterTest {
     port.next = WatchResult.silent("answers 503");
     reporter.look();
     bothAlive(5);
-    assertThat(reporter.hasStarted()).isTrue();
+    // The goodbye has restarted the initial delay.
+    var delayed = new EjectionLease(4, Duration.ofSeconds(5), state -> 0, task -> {}, () -> 0, log);
+    var health = new HealthServer(reporter, delayed, () -> 0, 1);
+    assertThat(health.ready(delayed).status()).isEqualTo(200);
     port.next = WatchResult.gone("exited");
     reporter.look();
     assertThat(reporter.hasStarted()).isFalse();
