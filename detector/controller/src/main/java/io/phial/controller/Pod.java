@@ -76,9 +76,11 @@ record Pod(
     long createdMillis = pod.millis("/metadata/creationTimestamp");
     boolean isService = !ownerOf(pod).startsWith("Job ");
     Crash crash = latestCrash(pod.list("/status/containerStatuses"), name, isService);
+    Crash ofInit = latestCrash(pod.list("/status/initContainerStatuses"), name, false);
     // A sidecar ends with a signal when its Job is over, so the main containers come first.
-    crash =
-        crash != null ? crash : latestCrash(pod.list("/status/initContainerStatuses"), name, false);
+    if (crash == null || (isService && ofInit != null && ofInit.atMillis > crash.atMillis)) {
+      crash = ofInit;
+    }
     if (pod.text("/status/reason").equals("Evicted")) {
       String text = Reconciler.line(EVICTED + "pod " + name + ": " + pod.text("/status/message"));
       crash = new Crash(text, true, 0, "", ready.millis("/lastTransitionTime"), 0, 0);

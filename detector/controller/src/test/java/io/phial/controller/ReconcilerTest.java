@@ -590,6 +590,17 @@ class ReconcilerTest implements PhialApi {
     assertThat(expected).containsOnlyKeys("shop/web_cronjob");
   }
 
+  @Test
+  void shouldTellOfASidecarThatCrashesLongAfterTheProgramDid() throws IOException {
+    deployment(WATCH, 1);
+    String end = "lastState: {terminated: {reason: OOMKilled, exitCode: 137, finishedAt: %s}}}]";
+    String status = READY + ", containerStatuses: [{name: app, " + end.formatted(now());
+    nowMillis += 86_400_000;
+    pod("a", status + ", initContainerStatuses: [{name: proxy, " + end.formatted(now()));
+    pass(2);
+    assertThat(web()).containsEntry("fault", "OOMKilled: container proxy of pod a");
+  }
+
   private void others(String namespace, int count) {
     for (int i = 0; i < count; i++) {
       String text =
