@@ -171,6 +171,7 @@ sealed interface Workload {
       Name name,
       String uid,
       String owner,
+      boolean isStartedByHand,
       boolean hasDeadline,
       long createdMillis,
       long startMillis,
@@ -180,12 +181,16 @@ sealed interface Workload {
       long deletedMillis)
       implements Workload {
     static Job of(JsonView object) {
-      JsonView failed = object.condition("Failed");
+      // The condition Failed waits until all pods have ended, which one on a lost machine never
+      // does.
+      JsonView target = object.condition("FailureTarget");
+      JsonView failed = target.is("/status") ? target : object.condition("Failed");
       JsonView end = failed.is("/status") ? failed : object.condition("Complete");
       return new Job(
           Name.of("Job", object, object.at("/spec/template"), ""),
           object.text("/metadata/uid"),
           Pod.ownerOf(object),
+          !object.has("/metadata/annotations/batch.kubernetes.io~1cronjob-scheduled-timestamp"),
           object.has("/spec/activeDeadlineSeconds"),
           object.millis("/metadata/creationTimestamp"),
           object.millis("/status/startTime"),
@@ -201,6 +206,7 @@ sealed interface Workload {
           name,
           uid,
           owner,
+          isStartedByHand,
           hasDeadline,
           createdMillis,
           startMillis,
@@ -212,11 +218,6 @@ sealed interface Workload {
 
     boolean isOfCronJob() {
       return owner.startsWith("CronJob ");
-    }
-
-    /** A CronJob names its own Jobs after the minute at which they were due. */
-    boolean isStartedByHand() {
-      return !name.key.matches(".*-\\d{8,9}");
     }
   }
 }

@@ -229,8 +229,11 @@ class ReconcilerTest implements PhialApi {
         .asString()
         .contains("missed: Kubernetes started no Job at", "03:00");
     cronJob("suspend: true,");
+    String scheduled = ", annotations: {batch.kubernetes.io/cronjob-scheduled-timestamp: x}";
+    workloads.put("old", Job.of(object("old", owner("CronJob", "backup") + scheduled, "")));
     pass(86_400);
     assertThat(expected).isEmpty();
+    workloads.clear();
     cronJob("");
     pass(600);
     assertThat(reports).hasSize(1);
@@ -439,9 +442,9 @@ class ReconcilerTest implements PhialApi {
     workloads.put(
         "backup",
         CronJob.of(object("backup", "annotations: {" + WATCH + "}", "spec: {" + spec + "}")));
-    job("by-hand", "Failed");
+    job("backup-20260601", "Failed");
     pass(600);
-    assertThat(reports).containsExactly("by-hand END Why: failed");
+    assertThat(reports).containsExactly("backup-20260601 END Why: failed");
     assertThat(expected).containsOnlyKeys("shop/backup");
   }
 
@@ -599,6 +602,14 @@ class ReconcilerTest implements PhialApi {
     pod("a", status + ", initContainerStatuses: [{name: proxy, " + end.formatted(now()));
     pass(2);
     assertThat(web()).containsEntry("fault", "OOMKilled: container proxy of pod a");
+  }
+
+  @Test
+  void shouldReportAFailedJobAlthoughItsPodDoesNotEnd() throws IOException {
+    cronJob("");
+    job("one", "FailureTarget");
+    pass(600);
+    assertThat(reports).containsExactly("one END Why: failed");
   }
 
   private void others(String namespace, int count) {
