@@ -32,6 +32,7 @@ final class ServiceRules {
   private static final long CRASH_MILLIS = 35_000;
 
   private static final long EJECTION_MILLIS = 10_000;
+  private static final long HUNG_MILLIS = 5_000;
 
   /** A machine that is back needs this long to report what has become of its pods. */
   private static final long RETURN_MILLIS = 15_000;
@@ -105,8 +106,11 @@ final class ServiceRules {
     String update(List<Pod> pods, int min, long nowMillis) {
       Set<String> before = readyPods;
       readyPods = pods.stream().filter(Pod::isReady).map(Pod::name).collect(Collectors.toSet());
+      // The successor of a pod may have its name.
       List<Pod> lost =
-          pods.stream().filter(pod -> !pod.isReady() && before.contains(pod.name())).toList();
+          pods.stream()
+              .filter(pod -> !pod.isReady() && pod.wasReady() && before.contains(pod.name()))
+              .toList();
       Set<String> present = pods.stream().map(Pod::name).collect(Collectors.toSet());
       ofGroup.expire(present, nowMillis);
       byPod.values().removeIf(own -> own.expire(present, nowMillis));
@@ -183,6 +187,7 @@ final class ServiceRules {
       PodSummary summary = count(service, cluster, stored.getOrDefault("machine", ""), nowMillis);
       all.addAll(summary.pods);
       own.addAll(summary.own);
+      cluster.podsOf(service).stream().filter(Pod::isEvicted).forEach(own::add);
       wanted += summary.replicas;
       String given = service.name().annotations().values().get("min");
       isGiven |= given != null;
@@ -214,18 +219,25 @@ final class ServiceRules {
     fault = first(notEjected(own, nowMillis), first(fault, history.update(own, min, nowMillis)));
     // The machine stays the cause while other pods take the places of those that it ran.
     machine = first(machine, (ready < wanted && fault.isEmpty()) ? machineBefore : "");
-    // A sidecar's check may pass in a pod that gets no traffic.
     boolean isDown = isLate && ready + coming < min;
     long working =
         all.stream()
             .filter(pod -> pod.isReady() && !deadSinceMillis.containsKey(keyOf(pod)))
             .count();
-    boolean hasSidecars =
-        hasSidecars(services, namesakes, id.equals(services.get(0).name().id()), cluster);
+    boolean isPlain = id.equals(services.get(0).name().id());
+    if (!isPlain && working + coming < min) {
+      // The nodes take its sidecars for those of its namesake.
+      Optional<String> hung = deadFor(HUNG_MILLIS, own.stream(), nowMillis);
+      fault = first(fault, hung.map(pod -> "failed checks: pod " + pod + " is DEAD").orElse(""));
+      isDown |= hung.isPresent();
+    }
+    boolean hasSidecars = hasSidecars(services, namesakes, isPlain, cluster);
+    // A sidecar's check may pass in a pod that gets no traffic, as when its kubelet has stopped.
+    boolean isShort = working < min && !first(fault, machine).isEmpty();
     Annotations annotations = services.get(0).name().annotations();
     Map<String, String> options = new TreeMap<>(annotations.notes());
     options.put("min", Integer.toString(min));
-    options.put("live", (hasSidecars && !isDown) ? "" : Long.toString(working));
+    options.put("live", (hasSidecars && !isShort) ? "" : Long.toString(working));
     options.put("fault", Reconciler.line(fault));
     options.put("failing", (fault.isEmpty() || failing == 0) ? "" : Long.toString(failing));
     options.put("critical", (isDown || !history.ofGroup.fault.isEmpty()) ? "true" : "");
@@ -441,19 +453,21 @@ final class ServiceRules {
 
   /** Says that a pod gets traffic although its team has asked for its ejection, or nothing. */
   private String notEjected(List<Pod> pods, long nowMillis) {
-    return pods.stream()
-        .filter(
-            pod ->
-                pod.mayBeEjected()
-                    && nowMillis - deadSinceMillis.getOrDefault(keyOf(pod), nowMillis)
-                        > EJECTION_MILLIS)
+    return deadFor(EJECTION_MILLIS, pods.stream().filter(Pod::mayBeEjected), nowMillis)
         .map(
             pod ->
                 "not ejected: pod "
-                    + pod.name()
+                    + pod
                     + " is DEAD, but stays in its Service; its sidecar's log says why")
-        .min(Comparator.naturalOrder())
         .orElse("");
+  }
+
+  /** Names a pod that has been ready and DEAD for longer than a time. */
+  private Optional<String> deadFor(long millis, Stream<Pod> pods, long nowMillis) {
+    return pods.filter(
+            pod -> nowMillis - deadSinceMillis.getOrDefault(keyOf(pod), nowMillis) > millis)
+        .map(Pod::name)
+        .min(Comparator.naturalOrder());
   }
 
   /** Forgets the workloads that have none of these keys. */

@@ -344,7 +344,7 @@ class ReconcilerTest implements PhialApi {
       pod("a", READY);
       pass(20);
       assertThat(web()).doesNotContainKey("fault");
-      pod("a", "containerStatuses: [{name: app, state: {running: {}}}]");
+      pod("a", unreadySinceNow() + ", containerStatuses: [{name: app, state: {running: {}}}]");
       pass(20);
     }
     pod("a", READY);
@@ -359,10 +359,10 @@ class ReconcilerTest implements PhialApi {
   void shouldNotCountRolloutsAsRepeatedOutages() throws IOException {
     deployment(WATCH, 1);
     for (int rollout = 0; rollout < 5; rollout++) {
-      pods.clear();
-      pod("p" + rollout, "phase: Running");
+      // A StatefulSet may replace a pod between two passes, and keeps its name.
+      pod("a", "phase: Running");
       pass(20);
-      pod("p" + rollout, READY);
+      pod("a", READY);
       pass(20);
       assertThat(web()).doesNotContainKey("fault");
     }
@@ -545,9 +545,7 @@ class ReconcilerTest implements PhialApi {
   void shouldCountNoDeadPodAsLiveButOneThatItsSidecarCannotWatch() throws IOException {
     deployment(WATCH, 2);
     pod("plain", READY);
-    String rest =
-        "spec: {nodeName: m, initContainers: [{name: phial-agent}]}, status: {" + READY + "}";
-    pods.put("a", Pod.of(object("a", owner("ReplicaSet", "web"), rest)));
+    podWithSidecar("a", "ReplicaSet", READY);
     dead.add("shop/web/a");
     isSilent = false;
     pass(10);
@@ -594,6 +592,53 @@ class ReconcilerTest implements PhialApi {
   }
 
   @Test
+  void shouldNotCountSidecarsThatOutliveTheirKubelet() throws IOException {
+    deployment(WATCH, 1);
+    podWithSidecar("a", "ReplicaSet", "phase: Running");
+    isMachineReady = false;
+    pass(2);
+    assertThat(web()).containsEntry("machine", "m").containsEntry("live", "0");
+  }
+
+  @Test
+  void shouldAddUpPodsThatAreUnreadyAndOthersThatHang() throws IOException {
+    deployment(WATCH, 2);
+    podWithSidecar("a", "ReplicaSet", "phase: Running");
+    podWithSidecar("b", "ReplicaSet", READY);
+    pass(10);
+    assertThat(web()).containsKey("fault").doesNotContainKey("live");
+    dead.add("shop/web/b");
+    isSilent = false;
+    pass(10);
+    assertThat(web()).containsEntry("live", "0");
+  }
+
+  @Test
+  void shouldTellOfAHungPodThatBeatsUnderTheIdOfANamesake() throws IOException {
+    deployment(WATCH, 1);
+    workloads.put(
+        "set", Service.of("StatefulSet", object("web", "annotations: {" + WATCH + "}", "")));
+    podWithSidecar("a", "StatefulSet", READY);
+    pass(2);
+    dead.add("shop/web/a");
+    isSilent = false;
+    pass(12);
+    assertThat(expected.get("shop/web_statefulset")).containsKeys("fault", "critical");
+  }
+
+  @Test
+  void shouldCountEvictionsAsRepeatedOutages() throws IOException {
+    deployment(WATCH, 1);
+    for (String name : List.of("a", "b", "c")) {
+      pod(name, READY);
+      pass(100);
+      pod(name, unreadySinceNow() + ", phase: Failed, reason: Evicted");
+      pass(10);
+    }
+    assertThat(web()).containsEntry("critical", "true");
+  }
+
+  @Test
   void shouldTellOfASidecarThatCrashesLongAfterTheProgramDid() throws IOException {
     deployment(WATCH, 1);
     String end = "lastState: {terminated: {reason: OOMKilled, exitCode: 137, finishedAt: %s}}}]";
@@ -610,6 +655,16 @@ class ReconcilerTest implements PhialApi {
     job("one", "FailureTarget");
     pass(600);
     assertThat(reports).containsExactly("one END Why: failed");
+  }
+
+  private String unreadySinceNow() {
+    return "startTime: '2026-06-01T00:00:00Z', conditions: [{type: Ready, lastTransitionTime: %s}]"
+        .formatted(now());
+  }
+
+  private void podWithSidecar(String name, String kind, String status) {
+    String rest = "spec: {nodeName: m, initContainers: [{name: phial-agent}]}, status: {%s}";
+    pods.put(name, Pod.of(object(name, owner(kind, "web"), rest.formatted(status))));
   }
 
   private void others(String namespace, int count) {
