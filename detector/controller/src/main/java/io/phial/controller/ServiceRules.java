@@ -388,7 +388,8 @@ final class ServiceRules {
         lost.stream()
             .map(pod -> PodIds.shortened(pod.machine(), ClientTraits.ZONE_CHARS_MAX))
             .map(name -> first(name, machineBefore))
-            .min(Comparator.naturalOrder())
+            // Naming a further machine would close the alert of the first.
+            .min(Comparator.comparing((String name) -> name.equals(machineBefore) ? "" : name))
             .orElse(""),
         crash(crashed, nowMillis).orElse(""),
         lateness(service, own, ownReplicas, cluster, nowMillis));

@@ -162,6 +162,18 @@ class ReconcilerTest implements PhialApi {
   }
 
   @Test
+  void shouldGoOnNamingALostMachineWhenAnotherIsLost() throws IOException {
+    deployment(WATCH, 1);
+    pod("a", "phase: Running");
+    isMachineReady = false;
+    pass(600);
+    assertThat(web()).containsEntry("machine", "m");
+    pods.put("b", Pod.of(object("b", owner("ReplicaSet", "web"), "spec: {nodeName: b}")));
+    pass(600);
+    assertThat(web()).containsEntry("machine", "m");
+  }
+
+  @Test
   void shouldTellOfPodsThatAreNeverCreated() throws IOException {
     deployment(WATCH, 2);
     pod("a", READY);

@@ -7,11 +7,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Plays random {@link Week}s. {@code -Dphial.weeks=FIRST..LAST} chooses their seeds. */
 class WeeksTest {
   @Test
+  @Timeout(value = 40, unit = TimeUnit.MINUTES)
   void shouldPageOnceForEachOutageAndForNothingElse() throws IOException {
     String[] seeds = System.getProperty("phial.weeks", "1..40").split("\\.\\.", -1);
     Map<String, Integer> counts = new TreeMap<>();
