@@ -868,7 +868,7 @@
                 <exclude>io/phial/client/FailedChecks.java</exclude>
                 <exclude>io/phial/client/access/AccessErrorText.java</exclude>
                 <exclude>io/phial/client/access/Credentials.java</exclude>
-                <exclude>io/phial/client/access/Daemons.java</exclude>
+                <exclude>io/phial/client/access/DaemonThreads.java</exclude>
                 <exclude>io/phial/client/access/NodeApi.java</exclude>
                 <exclude>io/phial/client/access/NodeList.java</exclude>
                 <exclude>io/phial/client/access/TlsContexts.java</exclude>
@@ -938,7 +938,7 @@
                   <exclude>io.phial.client.FailedChecks</exclude>
                   <exclude>io.phial.client.access.AccessErrorText</exclude>
                   <exclude>io.phial.client.access.Credentials</exclude>
-                  <exclude>io.phial.client.access.Daemons</exclude>
+                  <exclude>io.phial.client.access.DaemonThreads</exclude>
                   <exclude>io.phial.client.access.NodeApi</exclude>
                   <exclude>io.phial.client.access.NodeList</exclude>
                   <exclude>io.phial.client.access.TlsContexts</exclude>

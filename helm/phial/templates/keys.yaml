@@ -115,7 +115,7 @@ spec:
     - name: keys
       image: {{ include "phial.image" .root }}
       imagePullPolicy: {{ $values.image.pullPolicy }}
-      command: [java, "@/opt/phial/node.jvm", -cp, /opt/phial/phial.jar, io.phial.node.kubernetes.KeysJob]
+      command: [java, "@/opt/phial/node.jvm", -cp, /opt/phial/phial.jar, io.phial.node.kubernetes.KeyGenerationJob]
       args: [{{ toJson .plan | quote }}]
       terminationMessagePolicy: FallbackToLogsOnError
       resources:

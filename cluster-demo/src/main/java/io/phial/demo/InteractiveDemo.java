@@ -201,7 +201,7 @@ final class InteractiveDemo {
       Optional<NodesView> view = observer.api().nodes();
       Optional<Map<String, ClientJson>> rows = observer.api().clients();
       if (view.isPresent() && rows.isPresent()) {
-        var nodes = tally(view.get().nodes().stream().map(NodesView.Row::state));
+        var nodes = tally(view.get().nodes().stream().map(NodesView.Node::state));
         var clients = tally(rows.get().values().stream().map(ClientJson::verdict));
         var line = new StatusLine(System.currentTimeMillis(), observer.id(), nodes, clients);
         narrator.tell("nodes " + nodes + "  clients " + clients, line);

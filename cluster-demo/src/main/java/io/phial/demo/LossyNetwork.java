@@ -84,14 +84,14 @@ final class LossyNetwork implements AutoCloseable {
 
   /** Runs the delivery of a datagram after the link's delay, or never. */
   void carry(LinkConditions link, Runnable delivery) {
-    long drawDelayNanos = link.drawDelayNanos(random);
-    if (drawDelayNanos == LinkConditions.LOST) {
+    long delayNanos = link.drawDelayNanos(random);
+    if (delayNanos == LinkConditions.LOST) {
       lost.incrementAndGet();
     } else if (inFlight >= IN_FLIGHT_MAX) {
       overflowed.incrementAndGet();
     } else {
       inFlight++;
-      var unused = loop.schedule(() -> deliver(delivery), drawDelayNanos, TimeUnit.NANOSECONDS);
+      var unused = loop.schedule(() -> deliver(delivery), delayNanos, TimeUnit.NANOSECONDS);
     }
   }
 

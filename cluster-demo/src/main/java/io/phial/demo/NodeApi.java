@@ -117,13 +117,13 @@ public final class NodeApi {
   }
 
   private static NodesView readNodes(JsonNode json) {
-    List<NodesView.Row> rows = json.path("nodes").valueStream().map(NodeApi::readNode).toList();
+    List<NodesView.Node> rows = json.path("nodes").valueStream().map(NodeApi::readNode).toList();
     return new NodesView(json.path("usable").asBoolean(), rows);
   }
 
-  private static NodesView.Row readNode(JsonNode row) {
+  private static NodesView.Node readNode(JsonNode row) {
     long incarnation = row.path("incarnation").asLong();
-    return new NodesView.Row(row.path("id").asText(), row.path("state").asText(), incarnation);
+    return new NodesView.Node(row.path("id").asText(), row.path("state").asText(), incarnation);
   }
 
   private static ClientJson readClient(JsonNode row) {

@@ -9,7 +9,7 @@ import java.util.Optional;
  * @param usable whether its view store works
  * @param nodes every node that it knows
  */
-public record NodesView(boolean usable, List<Row> nodes) {
+public record NodesView(boolean usable, List<Node> nodes) {
   /**
    * One node as the answering one sees it.
    *
@@ -17,10 +17,10 @@ public record NodesView(boolean usable, List<Row> nodes) {
    * @param state ALIVE, SUSPECT, UNREACHABLE, DEAD or LEFT
    * @param incarnation grows with every start and refutation
    */
-  public record Row(String id, String state, long incarnation) {}
+  public record Node(String id, String state, long incarnation) {}
 
   /** Returns the entry of a node. */
-  public Optional<Row> row(String id) {
+  public Optional<Node> row(String id) {
     return nodes.stream().filter(r -> r.id().equals(id)).findFirst();
   }
 

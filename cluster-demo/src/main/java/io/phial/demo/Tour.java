@@ -281,7 +281,7 @@ final class Tour {
     String id = node.id();
     step.put("node", id);
     step.awaitVerdict(SURVIVORS, id, "ALIVE", at);
-    Predicate<NodesView.Row> isBack =
+    Predicate<NodesView.Node> isBack =
         row -> row.state().equals("ALIVE") && row.incarnation() > incarnationBefore;
     step.awaitViews(
         id + " ALIVE with a new incarnation", v -> v.row(id).filter(isBack).isPresent());
@@ -325,8 +325,8 @@ final class Tour {
   private long incarnation(DemoNode node) throws InterruptedException {
     long highest = 0;
     for (DemoNode observer : cluster.nodesUp()) {
-      Optional<NodesView.Row> row = observer.api().nodes().flatMap(view -> view.row(node.id()));
-      highest = Math.max(highest, row.map(NodesView.Row::incarnation).orElse(0L));
+      Optional<NodesView.Node> row = observer.api().nodes().flatMap(view -> view.row(node.id()));
+      highest = Math.max(highest, row.map(NodesView.Node::incarnation).orElse(0L));
     }
     return highest;
   }

@@ -30,7 +30,7 @@ class NodeApiTest {
     node.put("/v1/clients/tcp%3A127.0.0.1%3A4711", "{'beats':7}");
 
     assertThat(api.nodes())
-        .contains(new NodesView(false, List.of(new NodesView.Row("n1", "DEAD", 3))));
+        .contains(new NodesView(false, List.of(new NodesView.Node("n1", "DEAD", 3))));
     assertThat(api.client("tcp:127.0.0.1:4711")).map(ClientJson::beats).contains(7L);
     assertThat(api.client("stranger")).isEmpty();
   }

@@ -7,7 +7,7 @@ import io.phial.protocol.RegistrationMessage.Challenge;
 import io.phial.protocol.RegistrationMessage.Hello;
 import io.phial.protocol.RegistrationMessage.Welcome;
 import io.phial.protocol.SessionRequest;
-import io.phial.protocol.Tickets;
+import io.phial.protocol.SessionTickets;
 import io.vertx.core.Future;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -109,7 +109,7 @@ public final class DatagramLink implements ClientLink {
               BeatCodec.announcement(session.key(), number, counter, (int) message.quietMillis());
           default -> BeatCodec.goodbye(session.key(), number, counter);
         };
-    socket.accept(Tickets.attach(session.ticket(), datagram), node);
+    socket.accept(SessionTickets.attach(session.ticket(), datagram), node);
   }
 
   /** Handles a datagram from the node with this index. */

@@ -5,7 +5,7 @@ import static io.phial.chaos.checker.History.seconds;
 import io.phial.chaos.checker.History.Act;
 import io.phial.chaos.checker.History.Snapshot;
 import io.phial.chaos.checker.Operator.Attempt;
-import io.phial.chaos.checker.OperatorApi.Kept;
+import io.phial.chaos.checker.OperatorApi.DurableState;
 import io.phial.chaos.checker.OperatorApi.Status;
 import io.phial.chaos.checker.OperatorApi.Verb;
 import io.phial.chaos.checker.Result.Finding;
@@ -68,7 +68,7 @@ final class DurabilityRules {
               .filter(act -> act.isAcknowledged() && act.step().timing().isJob())
               .map(Act::action)
               .filter(action -> action == Action.JOB || action == Action.FAILURE)
-              .map(action -> action == Action.JOB ? 0 : Kept.NO_CODE)
+              .map(action -> action == Action.JOB ? 0 : DurableState.NO_CODE)
               .toList();
       history.kept().forEach(kept -> rules.checkRuns(kept, runs));
       findings.addAll(rules.findings.values());
@@ -118,7 +118,7 @@ final class DurabilityRules {
         .anyMatch(it -> it.fault().kind().isRestart() || it.is(NodeFault.Kind.JOIN));
   }
 
-  private void checkMute(Kept kept) {
+  private void checkMute(DurableState kept) {
     Set<String> right =
         possible(
             any -> true,
@@ -127,7 +127,7 @@ final class DurabilityRules {
     compare("the mute", Objects.toString(kept.mutes().get(id), ABSENT), right, kept.node());
   }
 
-  private void checkJob(Kept kept) {
+  private void checkJob(DurableState kept) {
     compare("the job", Objects.toString(kept.jobs().get(id), ABSENT), schedules(), kept.node());
     for (Attempt url : urls()) {
       String text = "the ping URL from " + seconds(url.endMillis());
@@ -154,7 +154,7 @@ final class DurabilityRules {
         any -> false);
   }
 
-  private void checkRuns(Kept kept, List<Integer> acknowledged) {
+  private void checkRuns(DurableState kept, List<Integer> acknowledged) {
     List<Integer> lacking = new ArrayList<>(acknowledged);
     kept.runs().getOrDefault(id, List.of()).forEach(lacking::remove);
     if (!lacking.isEmpty()) {

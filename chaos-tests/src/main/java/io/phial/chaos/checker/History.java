@@ -268,7 +268,7 @@ public final class History {
   private final List<List<Notification>> alertLists = new ArrayList<>();
   private final Set<String> groups = new LinkedHashSet<>();
   private final Map<String, List<Operator.Attempt>> attempts = new LinkedHashMap<>();
-  private final List<OperatorApi.Kept> kept = new ArrayList<>();
+  private final List<OperatorApi.DurableState> kept = new ArrayList<>();
   private final Map<String, Site> sites = new LinkedHashMap<>();
   private final Map<String, List<Site.Call>> calls = new HashMap<>();
   private final Map<String, ReportedAvailability.Incident> listedIncidents = new LinkedHashMap<>();
@@ -368,7 +368,7 @@ public final class History {
   }
 
   /** Adds the durable state of a node at the end. */
-  public synchronized void add(OperatorApi.Kept ofNode) {
+  public synchronized void add(OperatorApi.DurableState ofNode) {
     kept.add(ofNode);
   }
 
@@ -394,7 +394,7 @@ public final class History {
     return List.copyOf(attempts.getOrDefault(id, List.of()));
   }
 
-  synchronized List<OperatorApi.Kept> kept() {
+  synchronized List<OperatorApi.DurableState> kept() {
     return List.copyOf(kept);
   }
 

@@ -75,7 +75,7 @@ public interface OperatorApi {
    * @param secrets those of {@link History#secrets} that still work
    * @param runs the exit codes of each job's runs on the node's disk, in any order
    */
-  record Kept(
+  record DurableState(
       int node,
       Map<String, Integer> jobs,
       Map<String, Integer> mutes,

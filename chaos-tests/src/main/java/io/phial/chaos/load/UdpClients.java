@@ -4,7 +4,7 @@ import io.phial.Endpoint;
 import io.phial.client.ConnectionStatus;
 import io.phial.client.DrivenClient;
 import io.phial.client.Phial;
-import io.phial.protocol.Tickets;
+import io.phial.protocol.SessionTickets;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
@@ -52,7 +52,7 @@ final class UdpClients {
 
   @SuppressWarnings("ByteBufferBackingArray") // UdpSockets allocates it, so the offset is 0.
   private void onDatagram(SocketAddress from, ByteBuffer datagram) {
-    int session = datagram.limit() < Tickets.REQUEST_BYTES ? 0 : datagram.getInt(0);
+    int session = datagram.limit() < SessionTickets.REQUEST_BYTES ? 0 : datagram.getInt(0);
     boolean hasNonce = session == 0 && datagram.limit() >= NONCE_AT + Long.BYTES;
     UdpClient client = hasNonce ? byNonce.get(datagram.getLong(NONCE_AT)) : bySession.get(session);
     if (client != null && !client.gone) {
@@ -154,8 +154,8 @@ final class UdpClients {
     @Override
     public void send(int node, byte[] data) {
       ByteBuffer datagram = ByteBuffer.wrap(data);
-      boolean hasTicket = Tickets.read(data, data.length) != Tickets.NONE;
-      int current = datagram.getInt(hasTicket ? Tickets.HEADER_BYTES : 0);
+      boolean hasTicket = SessionTickets.read(data, data.length) != SessionTickets.NONE;
+      int current = datagram.getInt(hasTicket ? SessionTickets.HEADER_BYTES : 0);
       if (current == 0) {
         byNonce.remove(nonce, this);
         nonce = datagram.getLong(NONCE_AT);

@@ -106,7 +106,7 @@ final class SimApi implements OperatorApi {
   }
 
   /** Returns what a node has now. */
-  Kept kept(SimProcess process) {
+  DurableState kept(SimProcess process) {
     Expectations table = process.expectations.table;
     Map<String, Integer> jobs = new HashMap<>();
     for (Expectation one : table.all().values()) {
@@ -121,6 +121,7 @@ final class SimApi implements OperatorApi {
         run.history.secrets().stream()
             .filter(secret -> table.jobOf(secret) != null)
             .collect(Collectors.toSet());
-    return new Kept(process.node.index, jobs, mutes, working, Kept.runsOf(process.disk.history()));
+    return new DurableState(
+        process.node.index, jobs, mutes, working, DurableState.runsOf(process.disk.history()));
   }
 }

@@ -14,7 +14,7 @@ import io.phial.core.spec.IntervalPreferences;
 import io.phial.core.spec.IntervalRule;
 import io.phial.core.spec.Profile;
 import io.phial.core.spec.Profiles;
-import io.phial.node.routing.PendingIntervals;
+import io.phial.node.routing.PendingIntervalChanges;
 import io.phial.protocol.BeatCodec;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.RegistrationMessage;
@@ -46,7 +46,7 @@ final class SimIngress {
    *
    * @param unknown the sessions that must register again
    */
-  private record Node(Host host, PendingIntervals intervals, Set<Integer> unknown) {}
+  private record Node(Host host, PendingIntervalChanges intervals, Set<Integer> unknown) {}
 
   final Shard shard;
 
@@ -60,7 +60,7 @@ final class SimIngress {
   private final PhaseSpreader phases = new PhaseSpreader();
   private final List<Node> nodes =
       IntStream.range(0, NODES)
-          .mapToObj(i -> new Node(new Host(i), new PendingIntervals(), new HashSet<>()))
+          .mapToObj(i -> new Node(new Host(i), new PendingIntervalChanges(), new HashSet<>()))
           .toList();
 
   SimIngress(Scheduler time, RandomGenerator random, ShardOptions options, VerdictSink sink) {

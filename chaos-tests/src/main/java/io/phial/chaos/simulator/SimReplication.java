@@ -10,7 +10,7 @@ import io.phial.node.replication.Disk;
 import io.phial.node.replication.Peers;
 import io.phial.node.replication.ReplicatedStore;
 import io.phial.node.replication.ServiceStatePage;
-import io.phial.node.replication.TimingStore;
+import io.phial.node.replication.ServiceTimingStore;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.BitSet;
@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** Connects one real {@link ReplicatedStore} with its node, as {@code ReplicationWiring} does. */
-final class SimReplication implements Disk, Peers, TimingStore {
+final class SimReplication implements Disk, Peers, ServiceTimingStore {
   private static final long BYTES_MAX = 64 << 20;
   private static final long SYNC_NANOS_MAX = 10 * MILLI;
 
@@ -131,7 +131,7 @@ final class SimReplication implements Disk, Peers, TimingStore {
   }
 
   @Override
-  public Future<Inventory> ask(String node, Question question) {
+  public Future<Inventory> ask(String node, InventoryRequest question) {
     return process.bus.request(
         node, other -> Future.succeededFuture(other.replicatedStore.onQuestion(question)));
   }

@@ -3,8 +3,8 @@ package io.phial.chaos.simulator;
 import static io.phial.chaos.simulator.Scheduler.MILLI;
 
 import io.phial.membership.wire.StreamPacket;
+import io.phial.node.routing.PeerStreamConnections;
 import io.phial.node.routing.Routing;
-import io.phial.node.routing.StreamConnections;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** One node's TCP connections to the others, as {@code StreamConnections} maintains them. */
+/** One node's TCP connections to the others, as {@code PeerStreamConnections} maintains them. */
 final class SimStreams implements Routing.Network {
   /** About the size of a beat in a stream. */
   private static final int BEAT_BYTES = 32;
@@ -43,7 +43,7 @@ final class SimStreams implements Routing.Network {
     /** What was written since the dial that is under way. */
     private @Nullable List<byte[]> early;
 
-    private long dialedNanos = -StreamConnections.DIAL_GAP_NANOS;
+    private long dialedNanos = -PeerStreamConnections.DIAL_GAP_NANOS;
 
     Outbound(String node) {
       peer = cluster.node(node);
@@ -61,7 +61,8 @@ final class SimStreams implements Routing.Network {
     }
 
     void dial() {
-      if (early != null || cluster.time.now() - dialedNanos < StreamConnections.DIAL_GAP_NANOS) {
+      if (early != null
+          || cluster.time.now() - dialedNanos < PeerStreamConnections.DIAL_GAP_NANOS) {
         return;
       }
       dialedNanos = cluster.time.now();
@@ -70,7 +71,7 @@ final class SimStreams implements Routing.Network {
       // A lost SYN is repeated after a second, which is too late.
       long nanos = cluster.network.roundTripNanos(process.node, peer);
       process.inbox.later(
-          nanos == Network.LOST ? StreamConnections.CONNECT_MILLIS * MILLI : nanos,
+          nanos == Network.LOST ? PeerStreamConnections.CONNECT_MILLIS * MILLI : nanos,
           () -> {
             early = null;
             SimProcess target = process.run.process(peer.id);

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.phial.node.kubernetes.KeysJob;
+import io.phial.node.kubernetes.KeyGenerationJob;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -35,7 +35,7 @@ record Manifests(List<JsonNode> objects) {
   /** Adds the Secrets and the ConfigMap that the chart's Job creates. */
   Manifests withKeys() throws IOException, InterruptedException {
     List<JsonNode> all = new ArrayList<>(objects);
-    KeysJob.Namespace namespace =
+    KeyGenerationJob.Namespace namespace =
         (method, path, body) -> {
           if (body != null) {
             all.add(JSON.readTree(body.encode()));
@@ -47,7 +47,8 @@ record Manifests(List<JsonNode> objects) {
               .orElse(null);
         };
     try {
-      new KeysJob(first("Job").at("/spec/template/spec/containers/0/args/0").asText(), namespace)
+      new KeyGenerationJob(
+              first("Job").at("/spec/template/spec/containers/0/args/0").asText(), namespace)
           .run();
     } catch (GeneralSecurityException e) {
       throw new IOException(e);

@@ -11,7 +11,7 @@ import io.phial.protocol.BeatCodec;
 import io.phial.protocol.RegistrationMessage.Hello;
 import io.phial.protocol.RegistrationMessage.Welcome;
 import io.phial.protocol.SessionRequest;
-import io.phial.protocol.Tickets;
+import io.phial.protocol.SessionTickets;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -339,7 +339,7 @@ final class Loops {
     byte[] datagram =
         session == null
             ? new Hello(number, 0, 1, 1_000, id).encode()
-            : Tickets.attach(
+            : SessionTickets.attach(
                 session.ticket(), BeatCodec.goodbye(session.key(), session.session(), 1));
     try (DatagramSocket socket = new DatagramSocket()) {
       int port = caller.node.getPort() + NodeLauncher.BEATS;

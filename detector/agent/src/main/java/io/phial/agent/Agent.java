@@ -6,7 +6,7 @@ import io.phial.client.ConnectionStatus;
 import io.phial.client.ConnectionStatusListener;
 import io.phial.client.FailedChecks;
 import io.phial.client.Phial;
-import io.phial.client.access.Daemons;
+import io.phial.client.access.DaemonThreads;
 import io.phial.client.watch.PhialWatcher;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.FailedCheck;
@@ -61,7 +61,7 @@ final class Agent implements AutoCloseable {
   private final ScheduledThreadPoolExecutor poller = loop("phial-agent-peers");
   private final ScheduledThreadPoolExecutor teller = loop("phial-agent-failures");
   private final ScheduledThreadPoolExecutor asker = loop("phial-agent-ejection");
-  private final ScheduledThreadPoolExecutor protocol = loop("phial-agent-beats");
+  private final ScheduledThreadPoolExecutor beatExecutor = loop("phial-agent-beats");
   private final List<Future<?>> tasks = new ArrayList<>();
   private volatile long turnNanos = System.nanoTime();
   private long nextLookNanos = System.nanoTime();
@@ -74,9 +74,10 @@ final class Agent implements AutoCloseable {
     this.config = config;
     this.log = log;
     this.unregistered = new RegistrationFailureLog(log, System.nanoTime());
-    PushWatch push =
+    PushedBeatWatch push =
         config.httpPort() == 0 && config.tcpPort() == 0 && config.process().isEmpty()
-            ? new PushWatch(System::nanoTime, PUSH_TIMEOUT_INTERVALS * config.interval().toNanos())
+            ? new PushedBeatWatch(
+                System::nanoTime, PUSH_TIMEOUT_INTERVALS * config.interval().toNanos())
             : null;
     EjectionLease ejector =
         config.ejects()
@@ -171,13 +172,14 @@ final class Agent implements AutoCloseable {
   }
 
   private static ScheduledThreadPoolExecutor loop(String name) {
-    ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, Daemons.named(name));
+    ScheduledThreadPoolExecutor executor =
+        new ScheduledThreadPoolExecutor(1, DaemonThreads.named(name));
     executor.setRemoveOnCancelPolicy(true);
     executor.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
     return executor;
   }
 
-  static List<ProgramWatch> watches(AgentConfig config, Path proc, @Nullable PushWatch push) {
+  static List<ProgramWatch> watches(AgentConfig config, Path proc, @Nullable PushedBeatWatch push) {
     List<ProgramWatch> watches = new ArrayList<>();
     Duration timeout = config.timeout();
     if (!config.process().isEmpty()) {
@@ -222,7 +224,7 @@ final class Agent implements AutoCloseable {
     if (config.timeout().compareTo(config.interval()) > 0) {
       reporter.beatApart();
       tasks.add(
-          protocol.scheduleWithFixedDelay(
+          beatExecutor.scheduleWithFixedDelay(
               () -> guarded(reporter::beat),
               intervalMillis,
               intervalMillis,
@@ -311,7 +313,7 @@ final class Agent implements AutoCloseable {
     watcher.shutdownNow();
     poller.shutdownNow();
     asker.shutdownNow();
-    protocol.shutdownNow();
+    beatExecutor.shutdownNow();
     api.close();
     peers.close();
     if (health != null) {

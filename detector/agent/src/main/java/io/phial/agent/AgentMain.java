@@ -1,7 +1,7 @@
 package io.phial.agent;
 
 import io.phial.client.NameCache;
-import io.phial.client.access.Daemons;
+import io.phial.client.access.DaemonThreads;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -43,7 +43,7 @@ public final class AgentMain {
           }
           Runtime.getRuntime().halt(FAILED);
         };
-    Daemons.start("phial-agent-parent", watch);
+    DaemonThreads.start("phial-agent-parent", watch);
   }
 
   static int run(

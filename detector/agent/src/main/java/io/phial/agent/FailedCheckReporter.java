@@ -31,7 +31,8 @@ final class FailedCheckReporter {
   /** Sends a report if it is new or due. */
   void tell(LivenessReporter.Status now, long nowNanos) {
     FailedCheck check = check(now, nowNanos);
-    String news = check == null ? "" : now.lives() + " " + check.state() + " " + check.cause();
+    String news =
+        check == null ? "" : now.incarnations() + " " + check.state() + " " + check.cause();
     if (check == null
         || (news.equals(told) && nowNanos - toldNanos < ProtocolTimes.FAILED_CHECK_REPEAT_NANOS)) {
       told = news;

@@ -67,7 +67,7 @@ final class HealthServer {
       text.append("phial_agent_app{phase=\"").append(phase).append("\"} ");
       text.append(now.phase() == phase ? 1 : 0).append('\n');
     }
-    text.append("phial_agent_app_lives_total ").append(now.lives()).append('\n');
+    text.append("phial_agent_app_lives_total ").append(now.incarnations()).append('\n');
     text.append("phial_agent_registered ");
     text.append(status != null && status.registered() ? 1 : 0).append('\n');
     text.append("phial_agent_beats ").append(status == null ? 0 : status.beats()).append('\n');

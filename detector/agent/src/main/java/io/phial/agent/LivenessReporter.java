@@ -37,7 +37,7 @@ final class LivenessReporter {
   private static final String ENDED_WITH_POD = "ended with its pod, exit code unknown";
 
   private final List<ProgramWatch> watches;
-  private final @Nullable PushWatch push;
+  private final @Nullable PushedBeatWatch push;
   private final LongFunction<HeartbeatSender> senders;
   private final Log log;
   private final String firstPayload;
@@ -52,7 +52,7 @@ final class LivenessReporter {
   private volatile boolean isBeatingApart;
   private long birth;
   private volatile String detail = "not checked yet";
-  private volatile long lives;
+  private volatile long incarnations;
   private boolean stopped;
   // An unannounced exit that is not reported yet, because the pod may be ending.
   private volatile @Nullable WatchResult exit;
@@ -70,7 +70,7 @@ final class LivenessReporter {
    */
   LivenessReporter(
       List<ProgramWatch> watches,
-      @Nullable PushWatch push,
+      @Nullable PushedBeatWatch push,
       LongFunction<HeartbeatSender> senders,
       Log log,
       String firstPayload,
@@ -91,16 +91,20 @@ final class LivenessReporter {
    * @param phase the state of the program
    * @param detail the latest observation
    * @param leaving whether an exit was announced
-   * @param lives the number of starts observed
+   * @param incarnations the number of starts observed
    * @param sender the current sender; null between incarnations
    */
   record Status(
-      Phase phase, String detail, boolean leaving, long lives, @Nullable HeartbeatSender sender) {}
+      Phase phase,
+      String detail,
+      boolean leaving,
+      long incarnations,
+      @Nullable HeartbeatSender sender) {}
 
   /** Takes no lock, so that health probes do not wait for a final message. */
   Status now() {
     return new Status(
-        phase, detail, leaving || ending || isPodEnding.getAsBoolean(), lives, sender);
+        phase, detail, leaving || ending || isPodEnding.getAsBoolean(), incarnations, sender);
   }
 
   /**
@@ -205,12 +209,12 @@ final class LivenessReporter {
     boolean another = sender == null;
     // A successor continues the incarnation, but not its predecessor's announcements.
     if (another || (seenBirth != 0 && birth != 0 && seenBirth != birth)) {
-      lives++;
+      incarnations++;
       leaving = false;
       ending = false;
     }
     if (another) {
-      sender = senders.apply(lives);
+      sender = senders.apply(incarnations);
     }
     birth = seenBirth;
     move(Phase.BEATING, seen);

@@ -172,7 +172,7 @@ final class LocalApi {
           json.writeStringField("phase", now.phase().name());
           json.writeStringField("detail", now.detail());
           json.writeBooleanField("leaving", now.leaving());
-          json.writeNumberField("lives", now.lives());
+          json.writeNumberField("lives", now.incarnations());
           json.writeBooleanField("registered", status != null && status.registered());
           json.writeNumberField("beats", status == null ? 0 : status.beats());
           json.writeNumberField("acknowledged", status == null ? 0 : status.acknowledged());

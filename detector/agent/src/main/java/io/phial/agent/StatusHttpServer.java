@@ -2,7 +2,7 @@ package io.phial.agent;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.phial.client.access.Daemons;
+import io.phial.client.access.DaemonThreads;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -51,7 +51,7 @@ final class StatusHttpServer implements AutoCloseable {
   }
 
   void start() {
-    Daemons.start("phial-agent-health", this::serve);
+    DaemonThreads.start("phial-agent-health", this::serve);
   }
 
   int port() {

@@ -138,7 +138,7 @@ class LivenessReporterTest {
     bothAlive(5);
     assertThat(drain()).containsExactly("1 beat ");
     assertThat(checks).containsExactly("1 passed", "1 passed", "1 no answer", "1 passed");
-    assertThat(reporter.now().lives()).isEqualTo(1);
+    assertThat(reporter.now().incarnations()).isEqualTo(1);
   }
 
   @Test
@@ -167,7 +167,7 @@ class LivenessReporterTest {
     assertThat(drain()).isEmpty();
     bothAlive(9);
     assertThat(drain()).containsExactly("2 beat ip=10.0.0.1");
-    assertThat(reporter.now().lives()).isEqualTo(2);
+    assertThat(reporter.now().incarnations()).isEqualTo(2);
   }
 
   @Test
@@ -273,7 +273,7 @@ class LivenessReporterTest {
   @Test
   void shouldPassPushedBeatsOnAfterTheEndWasAnnouncedAndLeaveWhenTheyCease() {
     long[] now = {0};
-    PushWatch push = new PushWatch(() -> now[0], 3);
+    PushedBeatWatch push = new PushedBeatWatch(() -> now[0], 3);
     LivenessReporter pushed =
         new LivenessReporter(List.of(push), push, this::sender, log, "", 0, () -> 0);
     pushed.push("");
@@ -292,7 +292,7 @@ class LivenessReporterTest {
   @Test
   void shouldPassPushedBeatsOnAtOnceAndLeaveWhenToldSo() {
     long[] now = {0};
-    PushWatch push = new PushWatch(() -> now[0], 3);
+    PushedBeatWatch push = new PushedBeatWatch(() -> now[0], 3);
     LivenessReporter pushed =
         new LivenessReporter(List.of(push), push, this::sender, log, "", 0, () -> 0);
     pushed.look();

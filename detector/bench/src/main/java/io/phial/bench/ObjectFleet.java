@@ -1,6 +1,6 @@
 package io.phial.bench;
 
-import io.phial.phi.model.SingleSubjectPhi;
+import io.phial.phi.model.PeerPhi;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -51,7 +51,7 @@ final class ObjectFleet<D> implements Fleet {
     long[] sequence = new long[1];
     return new ObjectFleet<>(
         1,
-        () -> new SingleSubjectPhi(SECOND, SECOND),
+        () -> new PeerPhi(SECOND, SECOND),
         (estimate, nanos, laterNanos) -> {
           estimate.onBeat(++sequence[0], nanos);
           return estimate.phi(laterNanos);

@@ -65,7 +65,7 @@ final class HealthCheck {
       return;
     }
     try {
-      Workers.CHECKS.execute(this::runCheck);
+      WorkerPools.CHECKS.execute(this::runCheck);
       isRunning = true;
     } catch (OutOfMemoryError e) {
       onResult("health check got no thread: " + describe(e), 0);

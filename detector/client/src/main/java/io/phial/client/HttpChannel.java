@@ -65,7 +65,7 @@ final class HttpChannel extends ClientChannel {
   }
 
   private void send(Request request) {
-    Workers.REQUESTS.execute(
+    WorkerPools.REQUESTS.execute(
         () -> {
           Answer answer = answer(request);
           submit(() -> protocol.onAnswer(answer, System.nanoTime()));

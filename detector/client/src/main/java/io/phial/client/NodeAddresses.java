@@ -39,7 +39,7 @@ final class NodeAddresses {
    * @param lookedUp called on the loop thread when a lookup succeeds or fails
    */
   NodeAddresses(BeatLoop loop, List<Endpoint> nodes, IntConsumer lookedUp) {
-    this(loop, nodes, lookedUp, Workers.LOOKUPS);
+    this(loop, nodes, lookedUp, WorkerPools.LOOKUPS);
   }
 
   /** Uses the given executor for lookups. */

@@ -155,7 +155,7 @@ final class TcpChannel extends ClientChannel implements TcpActions {
   private void continueHandshake(TcpHandshake running, SelectionKey key) {
     key.interestOps(0);
     try {
-      Workers.HANDSHAKES.execute(() -> stepOnWorker(running, key));
+      WorkerPools.HANDSHAKES.execute(() -> stepOnWorker(running, key));
     } catch (RejectedExecutionException e) {
       failSoon("too many clients of this process are connecting");
     }

@@ -1,13 +1,13 @@
 package io.phial.client;
 
 import io.phial.protocol.BeatCodec;
-import io.phial.protocol.Tickets;
+import io.phial.protocol.SessionTickets;
 import org.jspecify.annotations.Nullable;
 
 /** Sends a session's datagrams, with its ticket wherever a node may lack it. Not thread-safe. */
 final class TicketSender {
   private final DrivenClient.Network out;
-  private long ticket = Tickets.NONE;
+  private long ticket = SessionTickets.NONE;
   // One bit for each node that has acknowledged a beat of this session.
   private long informed;
   // The newest datagram, if it went without the ticket.
@@ -18,7 +18,7 @@ final class TicketSender {
     this.out = out;
   }
 
-  /** Starts a session. Those of open nodes have {@link Tickets#NONE}. */
+  /** Starts a session. Those of open nodes have {@link SessionTickets#NONE}. */
   void use(long newTicket) {
     ticket = newTicket;
     informed = 0;
@@ -26,11 +26,11 @@ final class TicketSender {
   }
 
   boolean hasTicket() {
-    return ticket != Tickets.NONE;
+    return ticket != SessionTickets.NONE;
   }
 
   boolean isRejection(byte[] data, int length) {
-    return Tickets.isRejection(data, length, ticket);
+    return SessionTickets.isRejection(data, length, ticket);
   }
 
   /** Sends an ordinary beat. */
@@ -47,12 +47,12 @@ final class TicketSender {
   /** Sends a datagram that must count at the first attempt. */
   void sendWithTicket(int node, byte[] datagram) {
     bare = null;
-    out.send(node, Tickets.attach(ticket, datagram));
+    out.send(node, SessionTickets.attach(ticket, datagram));
   }
 
   /** Sends a datagram that gets no ack, and so must not take the place of the newest beat. */
   void sendAside(int node, byte[] datagram) {
-    out.send(node, Tickets.attach(ticket, datagram));
+    out.send(node, SessionTickets.attach(ticket, datagram));
   }
 
   void onAck(int node) {
@@ -61,10 +61,10 @@ final class TicketSender {
 
   /** Answers a node's request for the ticket. Requests can be forged, so once per beat at most. */
   void onDatagram(byte[] data, int length) {
-    if (bare == null || length != Tickets.REQUEST_BYTES) {
+    if (bare == null || length != SessionTickets.REQUEST_BYTES) {
       return;
     }
-    if (Tickets.isRequest(data, length, BeatCodec.session(bare), BeatCodec.counter(bare))) {
+    if (SessionTickets.isRequest(data, length, BeatCodec.session(bare), BeatCodec.counter(bare))) {
       sendWithTicket(bareNode, bare);
     } else if (BeatCodec.session(data) == BeatCodec.session(bare)) {
       // The round trip is longer than the interval, so the request is for an earlier beat.

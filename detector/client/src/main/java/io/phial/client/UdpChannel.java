@@ -135,7 +135,7 @@ final class UdpChannel extends ClientChannel implements DrivenClient.Network {
   @Override
   public void requestSession(String target) {
     try {
-      Workers.SESSIONS.execute(() -> postOnWorker(target));
+      WorkerPools.SESSIONS.execute(() -> postOnWorker(target));
     } catch (RejectedExecutionException | OutOfMemoryError e) {
       failSession("too many clients of this process are requesting a session", 0);
     }

@@ -10,7 +10,7 @@ import io.phial.protocol.ClientTraits;
 import io.phial.protocol.IntervalCode;
 import io.phial.protocol.RegistrationMessage;
 import io.phial.protocol.SessionKey;
-import io.phial.protocol.Tickets;
+import io.phial.protocol.SessionTickets;
 import java.util.Arrays;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -157,9 +157,9 @@ final class UdpProtocol extends ClientProtocol {
     if (tickets.hasTicket()) {
       return tickets.isRejection(data, length) && isLost(nowNanos);
     }
-    for (int slot = 0; length == Tickets.REQUEST_BYTES && slot < SENT; slot++) {
+    for (int slot = 0; length == SessionTickets.REQUEST_BYTES && slot < SENT; slot++) {
       boolean isCurrent = awaited[slot] || sentCounter[slot] == counter;
-      if (isCurrent && Tickets.isRequest(data, length, session, sentCounter[slot])) {
+      if (isCurrent && SessionTickets.isRequest(data, length, session, sentCounter[slot])) {
         return true;
       }
     }

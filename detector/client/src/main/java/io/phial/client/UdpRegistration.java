@@ -11,8 +11,8 @@ import io.phial.protocol.RegistrationMessage.Refused;
 import io.phial.protocol.RegistrationMessage.Welcome;
 import io.phial.protocol.SessionKey;
 import io.phial.protocol.SessionRequest;
+import io.phial.protocol.SessionTickets;
 import io.phial.protocol.SignedRegistration;
-import io.phial.protocol.Tickets;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -304,7 +304,7 @@ final class UdpRegistration {
     backoff.reset();
     welcomed = true;
     quietMillisMax = welcome.quietMillisMax();
-    signingKey = welcome.ticket() == Tickets.NONE ? null : welcome.key();
+    signingKey = welcome.ticket() == SessionTickets.NONE ? null : welcome.key();
     if (requests != null) {
       requests.cancel();
     }

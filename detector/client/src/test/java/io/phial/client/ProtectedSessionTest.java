@@ -12,8 +12,8 @@ import io.phial.protocol.RegistrationMessage.Refused;
 import io.phial.protocol.RegistrationMessage.Welcome;
 import io.phial.protocol.SessionKey;
 import io.phial.protocol.SessionRequest;
+import io.phial.protocol.SessionTickets;
 import io.phial.protocol.SignedRegistration;
-import io.phial.protocol.Tickets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -93,24 +93,24 @@ class ProtectedSessionTest implements DrivenClient.Network {
   void shouldSendTheTicketUntilAnAckAndOnceOnRequest() {
     grant(KEY, 9);
     wake();
-    assertThat(last()).isEqualTo(Tickets.attach(9, BeatCodec.beat(KEY, SESSION, 1)));
+    assertThat(last()).isEqualTo(SessionTickets.attach(9, BeatCodec.beat(KEY, SESSION, 1)));
     acknowledge(false);
     wake();
     byte[] bare = last();
     assertThat(bare).hasSize(10);
-    receive(Tickets.request(bare));
-    receive(Tickets.request(bare));
+    receive(SessionTickets.request(bare));
+    receive(SessionTickets.request(bare));
     assertThat(sent).hasSize(3);
-    assertThat(last()).isEqualTo(Tickets.attach(9, bare));
+    assertThat(last()).isEqualTo(SessionTickets.attach(9, bare));
   }
 
   @Test
   void shouldRegisterAgainWhenAskedForATicketThatItNeverHad() {
-    grant(KEY, Tickets.NONE);
+    grant(KEY, SessionTickets.NONE);
     wake();
-    receive(Tickets.request(BeatCodec.beat(KEY, SESSION, 2)));
+    receive(SessionTickets.request(BeatCodec.beat(KEY, SESSION, 2)));
     assertThat(sent).as("the request is for another beat").hasSize(1);
-    receive(Tickets.request(last()));
+    receive(SessionTickets.request(last()));
     assertThat(RegistrationMessage.decode(last(), last().length)).isInstanceOf(Hello.class);
   }
 
@@ -118,14 +118,15 @@ class ProtectedSessionTest implements DrivenClient.Network {
   void shouldRegisterAgainOnlyIfItsTicketIsRejectedAndNoAcksCome() {
     grant(KEY, 9);
     wake();
-    byte[] rejection = Arrays.copyOf(last(), Tickets.HEADER_BYTES);
+    byte[] rejection = Arrays.copyOf(last(), SessionTickets.HEADER_BYTES);
     receive(rejection);
     while (now < 60 * SECOND) {
       wake();
-      receive(Tickets.request(BeatCodec.beat(KEY, SESSION, (int) protocol.status().beats())));
-      receive(Arrays.copyOf(Tickets.attach(8, new byte[10]), Tickets.HEADER_BYTES));
+      receive(
+          SessionTickets.request(BeatCodec.beat(KEY, SESSION, (int) protocol.status().beats())));
+      receive(Arrays.copyOf(SessionTickets.attach(8, new byte[10]), SessionTickets.HEADER_BYTES));
     }
-    assertThat(sent).allMatch(data -> Tickets.read(data, data.length) == 9);
+    assertThat(sent).allMatch(data -> SessionTickets.read(data, data.length) == 9);
 
     receive(rejection);
     receive(new Refused(hello().nonce(), 0, Refused.TOKEN_REQUIRED).encode());
@@ -162,7 +163,7 @@ class ProtectedSessionTest implements DrivenClient.Network {
     SessionKey next = new SessionKey(3, 4);
     grant(next, 8);
     wake();
-    assertThat(last()).isEqualTo(Tickets.attach(8, BeatCodec.beat(next, SESSION, 31)));
+    assertThat(last()).isEqualTo(SessionTickets.attach(8, BeatCodec.beat(next, SESSION, 31)));
   }
 
   @Test
@@ -189,7 +190,7 @@ class ProtectedSessionTest implements DrivenClient.Network {
   void shouldSayGoodbyeWhenClosedDuringTheRequest() {
     protocol.goodbye(now);
     grant(KEY, 9);
-    assertThat(last()).isEqualTo(Tickets.attach(9, BeatCodec.goodbye(KEY, SESSION, 1)));
+    assertThat(last()).isEqualTo(SessionTickets.attach(9, BeatCodec.goodbye(KEY, SESSION, 1)));
   }
 
   private void grant(SessionKey key, long ticket) {

@@ -8,7 +8,7 @@ import io.phial.protocol.BeatCodec;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.RegistrationMessage;
 import io.phial.protocol.SessionMasterSecret;
-import io.phial.protocol.Tickets;
+import io.phial.protocol.SessionTickets;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
@@ -349,7 +349,7 @@ class UdpProtocolTest {
     register();
     Sent earlier = beatUnanswered(1);
     beatUnanswered(2);
-    receive(earlier.node, Tickets.request(earlier.data));
+    receive(earlier.node, SessionTickets.request(earlier.data));
     assertThat(nextHello(protocol.node())).isNotNull();
   }
 

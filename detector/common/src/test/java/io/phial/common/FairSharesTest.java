@@ -26,7 +26,7 @@ class FairSharesTest {
         oldestFirst.put(item, 1 + random.nextInt(3));
         shares.add(item, holder(item), oldestFirst.get(item));
       }
-      Quota held = new Quota();
+      UsageCounts held = new UsageCounts();
       oldestFirst.forEach((each, places) -> held.add(holder(each), places));
       long most = oldestFirst.isEmpty() ? 0 : held.of(held.largest());
 

@@ -148,7 +148,7 @@ final class KubernetesWatch {
     jobs.deleted.values().forEach(one -> all.add(one.value.deletedAt(one.deletedMillis)));
     Stream<Pod> ofDeletedJobs =
         pods.deleted.values().stream()
-            .map(Kept::value)
+            .map(Cached::value)
             .filter(pod -> pod.owner().startsWith("Job "));
     return new KubernetesSnapshot(
         all,
@@ -160,14 +160,14 @@ final class KubernetesWatch {
         nowMillis - syncedAtMillis >= SETTLE_MILLIS);
   }
 
-  private record Kept<T>(T value, String version, long deletedMillis) {}
+  private record Cached<T>(T value, String version, long deletedMillis) {}
 
   /** The cache of one informer. The informer itself needs only each object's name and version. */
   private static final class Store<T> implements ItemStore<GenericKubernetesResource> {
     final ResourceDefinitionContext type;
     final Function<JsonView, T> reader;
-    final Map<String, Kept<T>> kept = new ConcurrentHashMap<>();
-    final Map<String, Kept<T>> deleted = new ConcurrentHashMap<>();
+    final Map<String, Cached<T>> kept = new ConcurrentHashMap<>();
+    final Map<String, Cached<T>> deleted = new ConcurrentHashMap<>();
 
     Store(String group, String kind, Function<JsonView, T> reader) {
       this.type =
@@ -181,7 +181,7 @@ final class KubernetesWatch {
     }
 
     Stream<T> present() {
-      return kept.values().stream().map(Kept::value);
+      return kept.values().stream().map(Cached::value);
     }
 
     @Override
@@ -199,14 +199,14 @@ final class KubernetesWatch {
           key,
           kept.put(
               key,
-              new Kept<>(reader.apply(JsonView.of(fields)), metadata.getResourceVersion(), 0)));
+              new Cached<>(reader.apply(JsonView.of(fields)), metadata.getResourceVersion(), 0)));
     }
 
     @Override
     public @Nullable GenericKubernetesResource remove(String key) {
-      Kept<T> last = kept.remove(key);
+      Cached<T> last = kept.remove(key);
       if (last != null) {
-        deleted.put(key, new Kept<>(last.value, last.version, System.currentTimeMillis()));
+        deleted.put(key, new Cached<>(last.value, last.version, System.currentTimeMillis()));
       }
       return bare(key, last);
     }
@@ -236,7 +236,7 @@ final class KubernetesWatch {
       return false;
     }
 
-    private @Nullable GenericKubernetesResource bare(String key, @Nullable Kept<T> one) {
+    private @Nullable GenericKubernetesResource bare(String key, @Nullable Cached<T> one) {
       if (one == null) {
         return null;
       }

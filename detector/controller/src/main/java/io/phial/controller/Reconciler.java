@@ -1,7 +1,7 @@
 package io.phial.controller;
 
 import io.phial.common.FairShares;
-import io.phial.common.Quota;
+import io.phial.common.UsageCounts;
 import io.phial.controller.JobRules.Event;
 import io.phial.controller.JobRules.Step;
 import io.phial.controller.Workload.CronJob;
@@ -96,7 +96,7 @@ final class Reconciler {
   private final Set<String> complaints = new HashSet<>();
 
   // These are about the current pass.
-  private Quota requests = new Quota();
+  private UsageCounts requests = new UsageCounts();
   private boolean hasLostNodes;
 
   private long listedAtMillis;
@@ -132,7 +132,7 @@ final class Reconciler {
     refusals.values().removeIf(refusal -> nowMillis - refusal.atMillis > 2 * LIST_MILLIS);
     backoffs.values().removeIf(backoff -> nowMillis - backoff.untilMillis > PAUSE_MILLIS_MAX);
     complaints.removeIf(id -> !id.equals(UNREPORTED) && !namespaces.contains(ClientIds.tenant(id)));
-    requests = new Quota();
+    requests = new UsageCounts();
     hasLostNodes = false;
     // The daemons of a drained machine must be retired before their silence opens an alert.
     boolean isDraining =
@@ -152,7 +152,7 @@ final class Reconciler {
     Map<String, List<Service>> byName =
         only(Service.class, cluster.workloads()).stream()
             .collect(Collectors.groupingBy(one -> one.name().id()));
-    Quota counts = new Quota();
+    UsageCounts counts = new UsageCounts();
     Map<String, Long> turns = new HashMap<>();
     for (String id : wanted.keySet()) {
       counts.add(ClientIds.tenant(id), 1);

@@ -138,7 +138,7 @@ final class Week implements PhialApi {
   }
 
   private HealthSurvey survey() {
-    AlertTable.Interest interest = table.interest();
+    AlertTable.ScanRequest interest = table.interest();
     Map<String, ScanResult.Members> members = new HashMap<>();
     Map<String, Integer> live = new HashMap<>();
     for (Replica pod : cluster.sidecars.values()) {

@@ -33,8 +33,8 @@ import io.phial.protocol.RegistrationMessage.Welcome;
 import io.phial.protocol.SessionKey;
 import io.phial.protocol.SessionMasterSecret;
 import io.phial.protocol.SessionRequest;
+import io.phial.protocol.SessionTickets;
 import io.phial.protocol.SignedRegistration;
-import io.phial.protocol.Tickets;
 import io.phial.testkit.Frozen;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -91,8 +91,8 @@ class FrozenFormatsTest {
 
     SessionKey own = SECRET.keyOfId("a");
     Welcome welcome = new Welcome(1, SESSION, own, 1_000, 400, SECRET.ticket("a", SESSION));
-    FROZEN.bytes("ticket-request", Tickets.request(beat));
-    FROZEN.bytes("ticket-beat", Tickets.attach(welcome.ticket(), beat));
+    FROZEN.bytes("ticket-request", SessionTickets.request(beat));
+    FROZEN.bytes("ticket-beat", SessionTickets.attach(welcome.ticket(), beat));
     FROZEN.bytes("signed-hello", SignedRegistration.encode(HELLO, own));
     FROZEN.bytes("signed-welcome", SignedRegistration.encode(welcome, own));
     FROZEN.check("session-request", SessionRequest.target(HELLO));

@@ -31,7 +31,7 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
 import io.phial.node.config.ViewStoreKind;
 import io.phial.node.database.Database;
-import io.phial.node.database.NodeStateTables;
+import io.phial.node.database.SavedNodeState;
 import io.phial.node.eventloop.DedicatedEventLoop;
 import io.phial.node.eventloop.Loop;
 import io.phial.node.eventloop.VertxLoop;
@@ -44,7 +44,7 @@ import io.phial.node.kubernetes.DarkMachineService;
 import io.phial.node.kubernetes.EjectionService;
 import io.phial.node.logging.Logging;
 import io.phial.node.outbound.ProbeAllowList;
-import io.phial.node.owner.ArrivalRecorder;
+import io.phial.node.owner.ArrivalCsvRecorder;
 import io.phial.node.owner.ClientStore;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
@@ -54,8 +54,8 @@ import io.phial.node.query.ClusterQueries;
 import io.phial.node.query.ClusterStatusFeed;
 import io.phial.node.query.ExpectationCounts;
 import io.phial.node.replication.ReplicatedStore;
+import io.phial.node.routing.PeerStreamConnections;
 import io.phial.node.routing.Routing;
-import io.phial.node.routing.StreamConnections;
 import io.phial.node.sockets.AdmissionBacklog;
 import io.phial.node.sockets.Reloader;
 import io.phial.node.view.SlotOwners;
@@ -91,7 +91,7 @@ final class NodeWiring {
   private final ClientSecrets secrets;
   private final Shards shards;
   private final List<Context> loops;
-  private final StreamConnections streams;
+  private final PeerStreamConnections streams;
   private final Routing routing;
 
   private final Database database;
@@ -111,14 +111,14 @@ final class NodeWiring {
   private final DarkMachineService machines;
   private final EjectionService ejections;
   private volatile List<String> awaitingRestart = List.of();
-  private volatile NodeStateTables saved = NodeStateTables.NONE;
+  private volatile SavedNodeState saved = SavedNodeState.NONE;
   private volatile Future<?> nodesWritten = Future.succeededFuture();
   private volatile int formatLevel;
   private volatile boolean isStopping;
   private volatile boolean isInMinority;
   private volatile int nodesAway;
   private volatile boolean isCatchingUp;
-  private volatile @Nullable ArrivalRecorder recorder;
+  private volatile @Nullable ArrivalCsvRecorder recorder;
   private volatile Supplier<List<String>> ingressProblems = List::of;
 
   /** Creates the components without starting them. */
@@ -170,7 +170,7 @@ final class NodeWiring {
     uptime = new UptimeRecorder(replicatedStore, config.node().id(), shards::takeBlindTimes);
     Context routingLoop = DedicatedEventLoop.of(vertx);
     streams =
-        new StreamConnections(
+        new PeerStreamConnections(
             routingLoop, config, cluster.keys(), packet -> routing().onPacket(packet), meters);
     routing =
         new Routing(
@@ -396,12 +396,12 @@ final class NodeWiring {
   }
 
   /** The connections that carry reports to and from the other nodes. */
-  StreamConnections streams() {
+  PeerStreamConnections streams() {
     return streams;
   }
 
   /** What this node saved in its previous incarnation, once started. */
-  NodeStateTables saved() {
+  SavedNodeState saved() {
     return saved;
   }
 
@@ -421,7 +421,7 @@ final class NodeWiring {
     return replication
         .load()
         .compose(opened -> replication.recordPrevious(uptime))
-        .compose(opened -> NodeStateTables.read(database).map(read -> saved = read))
+        .compose(opened -> SavedNodeState.read(database).map(read -> saved = read))
         .onSuccess(
             loaded -> {
               new ExpectedClients(
@@ -500,7 +500,7 @@ final class NodeWiring {
     }
     Path file = Path.of(config.get(Settings.NODE_RECORD));
     return vertx
-        .executeBlocking(() -> ArrivalRecorder.open(file, ArrivalRecorder.BYTES_MAX, meters))
+        .executeBlocking(() -> ArrivalCsvRecorder.open(file, ArrivalCsvRecorder.BYTES_MAX, meters))
         .onSuccess(
             opened -> {
               recorder = opened;
@@ -511,7 +511,7 @@ final class NodeWiring {
 
   /** Completes the file of {@code node.record}, if there is one. */
   Future<Void> stopRecording() {
-    ArrivalRecorder opened = recorder;
+    ArrivalCsvRecorder opened = recorder;
     return opened == null ? Future.succeededFuture() : opened.stop();
   }
 
@@ -531,8 +531,8 @@ final class NodeWiring {
   void saveNodes() {
     if (formatLevel > 0) {
       GossipLoop.Snapshot now = gossip.all();
-      var nodes = now.members().stream().map(NodeStateTables.SavedNode::of).toList();
-      nodesWritten = new NodeStateTables(now.incarnation(), formatLevel, nodes).write(database);
+      var nodes = now.members().stream().map(SavedNodeState.SavedNode::of).toList();
+      nodesWritten = new SavedNodeState(now.incarnation(), formatLevel, nodes).write(database);
     }
   }
 

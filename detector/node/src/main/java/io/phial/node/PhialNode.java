@@ -30,7 +30,7 @@ import io.phial.node.gossip.PeerPortCheck;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.outbound.Outbound;
 import io.phial.node.replication.ReplicatedStore;
-import io.phial.node.sockets.ClientAuthorities;
+import io.phial.node.sockets.ClientCertificateAuthorities;
 import io.phial.node.sockets.PemFiles;
 import io.phial.node.sockets.Reloader;
 import io.phial.node.view.ViewLifecycle;
@@ -176,7 +176,7 @@ public final class PhialNode implements NodeHandle {
         .compose(readable -> keys)
         .compose(
             loaded ->
-                ClientAuthorities.of(vertx)
+                ClientCertificateAuthorities.of(vertx)
                     .watch(vertx, config.protocols().sockets(), metrics.registry()))
         .compose(
             started ->

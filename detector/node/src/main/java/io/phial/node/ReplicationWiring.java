@@ -140,7 +140,7 @@ final class ReplicationWiring implements Peers {
     serve(STORE, RowBatch.class, batch -> replicatedStore.onStore(batch).map(true));
     serve(
         ASK,
-        Question.class,
+        InventoryRequest.class,
         question -> Future.succeededFuture(replicatedStore.onQuestion(question)));
     serve(FETCH, SequenceRange.class, replicatedStore::onFetch);
     serve(STATES, int[].class, replicatedStore::onStates);
@@ -212,7 +212,7 @@ final class ReplicationWiring implements Peers {
   }
 
   @Override
-  public Future<Inventory> ask(String node, Question question) {
+  public Future<Inventory> ask(String node, InventoryRequest question) {
     return request(node, ASK, question, Inventory.class);
   }
 

@@ -67,7 +67,7 @@ class FrozenBusTest {
     FROZEN.check("blind-causes", List.of(BlindCause.values()));
     FROZEN.check("healths", List.of(Health.values()));
     FROZEN.check("problem-causes", List.of(NodeProblem.Cause.values()));
-    FROZEN.check("probes", List.of(DarkMachineRules.Probe.values()));
+    FROZEN.check("probes", List.of(DarkMachineRules.KubeletReachability.values()));
   }
 
   @Test

@@ -7,7 +7,7 @@ import io.phial.core.report.Report;
 import io.phial.node.admin.AdminWriter.Author;
 import io.phial.node.admin.Expectations;
 import io.phial.node.config.Expectation;
-import io.phial.node.replication.MemoriesFixture;
+import io.phial.node.replication.ReplicatedStoresFixture;
 import io.phial.node.routing.ReportSink;
 import io.vertx.core.Future;
 import java.lang.reflect.Proxy;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class OwnedExpectationsTest {
   private static final Author ADA = new Author("ada", "*");
 
-  private final MemoriesFixture cluster = new MemoriesFixture();
+  private final ReplicatedStoresFixture cluster = new ReplicatedStoresFixture();
 
   /** The clients that a probe has reported on, and that have not been retired since. */
   private final Set<String> listed = new HashSet<>();
@@ -109,7 +109,7 @@ class OwnedExpectationsTest {
   }
 
   private final class Node {
-    final MemoriesFixture.Node host;
+    final ReplicatedStoresFixture.Node host;
     final Expectations table;
     boolean isOwner;
 

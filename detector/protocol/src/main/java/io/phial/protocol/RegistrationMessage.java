@@ -88,7 +88,7 @@ public sealed interface RegistrationMessage {
    * @param session never 0
    * @param intervalMillis the interval to use, never 0
    * @param firstBeatMillis delay before the first beat, or -1 to let the client choose
-   * @param ticket binds the session to the id; {@link Tickets#NONE} from an open node
+   * @param ticket binds the session to the id; {@link SessionTickets#NONE} from an open node
    * @param quietMillisMax the longest silence that the client may announce. On the wire only if it
    *     is below {@link BeatCodec#SILENCE_MILLIS_MAX}
    */
@@ -122,7 +122,7 @@ public sealed interface RegistrationMessage {
     /** The welcome of an open node. */
     public Welcome(
         long nonce, int session, SessionKey key, int intervalMillis, int firstBeatMillis) {
-      this(nonce, session, key, intervalMillis, firstBeatMillis, Tickets.NONE);
+      this(nonce, session, key, intervalMillis, firstBeatMillis, SessionTickets.NONE);
     }
 
     /** A welcome that leaves the first beat to the client. */
@@ -148,7 +148,7 @@ public sealed interface RegistrationMessage {
 
     @Override
     public byte[] encode() {
-      if (ticket != Tickets.NONE) {
+      if (ticket != SessionTickets.NONE) {
         throw new IllegalStateException("a welcome with a ticket must be signed, to hide its key");
       }
       return RegistrationCodec.encode(this);

@@ -49,7 +49,7 @@ public final class SessionRequest {
         "{\"session\":\"%08x\",\"key\":\"%s\"%s,\"intervalMs\":%d%s%s}",
         welcome.session(),
         HEX.formatHex(key),
-        ticket == Tickets.NONE ? "" : ",\"ticket\":\"" + HEX.toHexDigits(ticket) + "\"",
+        ticket == SessionTickets.NONE ? "" : ",\"ticket\":\"" + HEX.toHexDigits(ticket) + "\"",
         welcome.intervalMillis(),
         welcome.firstBeatMillis() < 0 ? "" : ",\"firstBeatMs\":" + welcome.firstBeatMillis(),
         welcome.limitsQuiet() ? ",\"quietMaxMs\":" + welcome.quietMillisMax() : "");

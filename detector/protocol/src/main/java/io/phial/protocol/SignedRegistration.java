@@ -50,7 +50,8 @@ public final class SignedRegistration {
   }
 
   private static Welcome withoutKey(Welcome welcome) {
-    return welcome.withKey(new SessionKey(Long.reverseBytes(welcome.ticket()), 0), Tickets.NONE);
+    return welcome.withKey(
+        new SessionKey(Long.reverseBytes(welcome.ticket()), 0), SessionTickets.NONE);
   }
 
   private static @Nullable RegistrationMessage read(byte[] data, int length) {

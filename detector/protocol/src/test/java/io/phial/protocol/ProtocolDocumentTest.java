@@ -66,8 +66,8 @@ class ProtocolDocumentTest {
     byte[] beat = BeatCodec.beat(own, SESSION, 7);
     assertThat(document).contains(SessionRequest.target(hello), SessionRequest.json(welcome));
     assertShown("beat", beat);
-    assertShown("request", Tickets.request(beat));
-    assertShown("resent", Tickets.attach(ticket, beat));
+    assertShown("request", SessionTickets.request(beat));
+    assertShown("resent", SessionTickets.attach(ticket, beat));
     assertShown("HELLO", SignedRegistration.encode(hello, own));
     assertShown("WELCOME", SignedRegistration.encode(welcome, own));
   }

@@ -3,7 +3,7 @@ package io.phial.spring;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.phial.client.NoAnswerException;
-import io.phial.client.access.Daemons;
+import io.phial.client.access.DaemonThreads;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -79,7 +79,8 @@ final class LivenessCheck implements Callable<Boolean> {
     busySeconds = isDone && answered.join() ? 0 : busySeconds + 1;
     if (isDone && port > 0) {
       answered =
-          CompletableFuture.supplyAsync(this::ask, work -> Daemons.start("phial-spring", work))
+          CompletableFuture.supplyAsync(
+                  this::ask, work -> DaemonThreads.start("phial-spring", work))
               .exceptionally(e -> false);
     }
     if (busySeconds >= busySecondsMax) {

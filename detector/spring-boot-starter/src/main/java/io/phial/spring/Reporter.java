@@ -2,7 +2,7 @@ package io.phial.spring;
 
 import io.phial.client.ConnectionStatusListener;
 import io.phial.client.Phial;
-import io.phial.client.access.Daemons;
+import io.phial.client.access.DaemonThreads;
 import io.phial.client.watch.PhialWatcher;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -32,7 +32,7 @@ final class Reporter {
   private final boolean isOnByDefault;
   private final SpringApplication application;
   private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(Daemons.named("phial-spring"));
+      Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("phial-spring"));
   private final Set<String> failing = new HashSet<>();
   private volatile @Nullable Phial client;
   private @Nullable PhialWatcher watcher;

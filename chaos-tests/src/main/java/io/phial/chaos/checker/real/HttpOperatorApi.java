@@ -73,7 +73,8 @@ record HttpOperatorApi(NodeProcesses nodes, Backend backend) implements Operator
   }
 
   /** Returns what a node has now. Blocks. */
-  Kept kept(int node, Set<String> secrets, Vertx vertx) throws IOException, InterruptedException {
+  DurableState kept(int node, Set<String> secrets, Vertx vertx)
+      throws IOException, InterruptedException {
     Member member = nodes.all().get(node);
     Map<String, Integer> jobs = new HashMap<>();
     for (JsonNode row : nodes.ask(member, "/v1/expectations").path("expectations")) {
@@ -97,7 +98,7 @@ record HttpOperatorApi(NodeProcesses nodes, Backend backend) implements Operator
       }
     }
     List<Row> history = history(nodes.copyDisk(member), vertx);
-    return new Kept(node, jobs, mutes, working, Kept.runsOf(history.stream()));
+    return new DurableState(node, jobs, mutes, working, DurableState.runsOf(history.stream()));
   }
 
   /** Reads the copy of a data directory as a node does. */

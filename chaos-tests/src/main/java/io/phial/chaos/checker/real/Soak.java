@@ -96,8 +96,8 @@ final class Soak implements AutoCloseable {
     List<Kind> faults = new ArrayList<>(new TreeSet<>(kinds));
     Collections.shuffle(faults, new Random(seed));
     long startNanos = System.nanoTime();
-    try (DashboardReader reader =
-        new DashboardReader(nodes.all().get(0), nodes.token("reader"), findings::add)) {
+    try (WebUiReader reader =
+        new WebUiReader(nodes.all().get(0), nodes.token("reader"), findings::add)) {
       int round = 0;
       do {
         // After each of the nodes' faults has had its turn, the broker has one.

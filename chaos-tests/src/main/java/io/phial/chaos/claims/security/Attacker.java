@@ -7,7 +7,7 @@ import io.phial.protocol.BeatCodec;
 import io.phial.protocol.RegistrationMessage.Hello;
 import io.phial.protocol.RegistrationMessage.Welcome;
 import io.phial.protocol.SessionRequest;
-import io.phial.protocol.Tickets;
+import io.phial.protocol.SessionTickets;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -141,8 +141,8 @@ public final class Attacker {
       Forgery.withinCeilings().forEach(forgery -> forgery.send().accept(wire, victim));
       Forgery.beyondCeilings().forEach(forgery -> forgery.send().accept(wire, victim));
       breach(wire, "HELLO", wire.hello(victim, wire.token().isEmpty() ? null : own.key()));
-      for (long ticket : List.of(Tickets.NONE, own.ticket(), seen.ticket())) {
-        wire.send(RawClients.BEATS, Tickets.attach(ticket, goodbye));
+      for (long ticket : List.of(SessionTickets.NONE, own.ticket(), seen.ticket())) {
+        wire.send(RawClients.BEATS, SessionTickets.attach(ticket, goodbye));
       }
     }
   }

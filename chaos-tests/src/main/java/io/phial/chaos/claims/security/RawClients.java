@@ -9,8 +9,8 @@ import io.phial.protocol.RegistrationMessage.Hello;
 import io.phial.protocol.RegistrationMessage.Welcome;
 import io.phial.protocol.SessionKey;
 import io.phial.protocol.SessionRequest;
+import io.phial.protocol.SessionTickets;
 import io.phial.protocol.SignedRegistration;
-import io.phial.protocol.Tickets;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramPacket;
@@ -91,7 +91,7 @@ record RawClients(String node, String token, SSLContext trust, boolean tls) {
   private void udp(String id, Function<Welcome, byte[]> content) {
     Welcome session = session(id, SECONDS);
     if (session != null) {
-      send(BEATS, Tickets.attach(session.ticket(), content.apply(session)));
+      send(BEATS, SessionTickets.attach(session.ticket(), content.apply(session)));
     }
   }
 

@@ -59,7 +59,7 @@ final class NextVersion {
       node/api/Json | return value; | next.Field.read(MAPPER.readTree(json).path("next").textValue());
       node/events/EventRowCodec | return new Row.Text( | details.put("next", "+event");
       node/admin/Expectations | return new Row.Text(EXPECTATION | fields.put("next", "+row");
-      node/replication/RowDetails | return parse.apply( | next.Field.read(new JsonObject(row.text().details()).getString("next"));
+      node/replication/RowJsonParser | return parse.apply( | next.Field.read(new JsonObject(row.text().details()).getString("next"));
       """
           .replace("%d", Integer.toString(LEVEL - 1));
 

@@ -93,7 +93,7 @@ final class SuppliedToken implements Credentials.TokenSource {
     if (users > 0 && !isRunning) {
       isRunning = true;
       firstCall = new CompletableFuture<Void>().completeOnTimeout(null, SLOW_MILLIS, MILLISECONDS);
-      Daemons.start("phial-token", this::renewWhileUsed);
+      DaemonThreads.start("phial-token", this::renewWhileUsed);
     }
   }
 
@@ -172,7 +172,7 @@ final class SuppliedToken implements Credentials.TokenSource {
       throw new Unusable("hangs and ignores interrupts");
     }
     FutureTask<String> call = new FutureTask<>(supplier);
-    Daemons.start(
+    DaemonThreads.start(
         "phial-token",
         () -> {
           call.run();

@@ -1,6 +1,6 @@
 package io.phial.client.watch;
 
-import io.phial.client.access.Daemons;
+import io.phial.client.access.DaemonThreads;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -19,7 +19,7 @@ final class ListenerThread {
           0,
           TimeUnit.SECONDS,
           new LinkedBlockingQueue<>(),
-          Daemons.named("phial-watcher-listeners"),
+          DaemonThreads.named("phial-watcher-listeners"),
           new ThreadPoolExecutor.DiscardPolicy());
 
   void call(Runnable listener) {

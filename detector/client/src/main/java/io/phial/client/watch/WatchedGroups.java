@@ -1,6 +1,6 @@
 package io.phial.client.watch;
 
-import io.phial.client.access.Daemons;
+import io.phial.client.access.DaemonThreads;
 import io.phial.protocol.ClientIds;
 import java.io.IOException;
 import java.time.Duration;
@@ -47,7 +47,7 @@ final class WatchedGroups implements EventStream.Receiver {
   private final List<Consumer<OptionalLong>> missedListeners = new ArrayList<>();
   private final ListenerThread listeners = new ListenerThread();
   private final ScheduledExecutorService requests =
-      Executors.newSingleThreadScheduledExecutor(Daemons.named("phial-watcher-lists"));
+      Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("phial-watcher-lists"));
   private @Nullable EventStream stream;
   private Future<?> timer = CompletableFuture.completedFuture(null);
 

@@ -2,7 +2,7 @@ package io.phial.core.alert;
 
 import io.phial.common.FairShares;
 import io.phial.common.Nanos;
-import io.phial.common.Quota;
+import io.phial.common.UsageCounts;
 import io.phial.core.alert.Alert.Basis;
 import io.phial.core.alert.Alert.Ending;
 import io.phial.core.alert.Alert.Kind;
@@ -233,9 +233,9 @@ public final class AlertTable {
    * @param toExplain those of them whose explanation it needs
    * @param groups the groups whose failing members it needs
    */
-  public record Interest(Set<String> watched, Set<String> toExplain, Set<String> groups) {
+  public record ScanRequest(Set<String> watched, Set<String> toExplain, Set<String> groups) {
     /** Rejects missing values, since it may come from another node. */
-    public Interest {
+    public ScanRequest {
       Objects.requireNonNull(watched, "watched");
       Objects.requireNonNull(toExplain, "toExplain");
       Objects.requireNonNull(groups, "groups");
@@ -319,8 +319,8 @@ public final class AlertTable {
   private final SeverityRules severities;
   private final boolean areTenantsApart;
   private final Map<String, AlertEntry> entries = new LinkedHashMap<>();
-  private final Quota alertsUsed = new Quota();
-  private final Quota watchedUsed = new Quota();
+  private final UsageCounts alertsUsed = new UsageCounts();
+  private final UsageCounts watchedUsed = new UsageCounts();
 
   /** When each tenant last had a new failure, for those that had one a moment ago. */
   private final Map<String, Long> newsAtMillis = new HashMap<>();
@@ -375,7 +375,7 @@ public final class AlertTable {
   }
 
   /** Returns what the next step needs to know. */
-  public Interest interest() {
+  public ScanRequest interest() {
     Set<String> toExplain = new HashSet<>();
     entries.values().forEach(entry -> entry.clients.stream().limit(1).forEach(toExplain::add));
     List<String> groups =
@@ -387,7 +387,7 @@ public final class AlertTable {
     entries.values().stream()
         .filter(AlertEntry::awaitsSteadyClient)
         .forEach(entry -> watched.add(entry.subject));
-    return new Interest(
+    return new ScanRequest(
         watched,
         toExplain,
         new HashSet<>(FairShares.keep(groups, AlertGrouping::shareOf, NAMING_GROUPS_MAX)));

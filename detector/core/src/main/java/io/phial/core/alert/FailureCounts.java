@@ -1,6 +1,6 @@
 package io.phial.core.alert;
 
-import io.phial.common.Quota;
+import io.phial.common.UsageCounts;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -41,7 +41,7 @@ public final class FailureCounts {
   private final Map<Key, String> machines = new HashMap<>();
   private final Map<String, Integer> groupsOfTenant = new HashMap<>();
   private final Set<Key> failedStarts = new HashSet<>();
-  private final Quota named = new Quota();
+  private final UsageCounts named = new UsageCounts();
   private final int sizeMax;
 
   /** Creates counts that hold a few times this many groups and ids at most. */

@@ -72,7 +72,7 @@ public final class FailureScan {
   }
 
   /** Returns what the shard finds. If it {@link #isScanning} afterwards, call {@link #scanMore}. */
-  public ScanResult find(AlertTable.Interest interest, long nowNanos) {
+  public ScanResult find(AlertTable.ScanRequest interest, long nowNanos) {
     watched = interest.watched();
     Map<String, Health> states = new HashMap<>();
     Map<String, Explanation> explanations = new HashMap<>();
@@ -260,7 +260,7 @@ public final class FailureScan {
     return counts;
   }
 
-  private Map<String, Members> members(AlertTable.Interest interest, long nowNanos) {
+  private Map<String, Members> members(AlertTable.ScanRequest interest, long nowNanos) {
     Map<String, Members> members = new HashMap<>();
     scannedMembers.forEach(
         (group, found) -> {

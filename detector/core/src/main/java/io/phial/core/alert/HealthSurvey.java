@@ -7,7 +7,7 @@ import io.phial.core.alert.AlertTable.Condition;
 import io.phial.core.alert.AlertTable.Impact;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.ProlongedBlindness;
-import io.phial.core.clock.MajorityClock;
+import io.phial.core.clock.MajorityWallClock;
 import io.phial.core.health.ExpectedSet;
 import io.phial.core.health.Health;
 import io.phial.core.record.ClientRecord;
@@ -103,7 +103,7 @@ public record HealthSurvey(
    * @param silent the nodes whose last answer did not arrive
    */
   public record Question(
-      String node, boolean wasPartial, List<String> silent, AlertTable.Interest interest) {}
+      String node, boolean wasPartial, List<String> silent, AlertTable.ScanRequest interest) {}
 
   /**
    * The answer of one node.
@@ -405,7 +405,7 @@ public record HealthSurvey(
     for (Answer answer : sorted) {
       Answer median = sorted.get((sorted.size() - 1) / 2);
       long aheadMillis = answer.epochMillis - median.epochMillis;
-      if (Math.abs(aheadMillis) > MajorityClock.APART_MILLIS_MAX) {
+      if (Math.abs(aheadMillis) > MajorityWallClock.APART_MILLIS_MAX) {
         long seconds = Math.round(Math.abs(aheadMillis) / 1_000.0);
         String text =
             "the clock of %s is %s %s that of %s, so jobs may be judged at the wrong time"

@@ -77,7 +77,7 @@ public final class BlindPeriods {
   private final Map<BlindCause, List<ProlongedBlindness.Overdue>> waitsPostponed =
       new EnumMap<>(BlindCause.class);
 
-  private ServiceCounts services = ServiceCounts.ofOneThread();
+  private SilentServiceCounts services = SilentServiceCounts.ofOneThread();
   private long lastEndNanos;
   private long lagNanos;
   private long lateUntilNanos;
@@ -109,11 +109,11 @@ public final class BlindPeriods {
   }
 
   /** Uses the counts of all shards of the node. Call it before the first client is registered. */
-  public void shareCounts(ServiceCounts counts) {
+  public void shareCounts(SilentServiceCounts counts) {
     services = counts;
   }
 
-  public ServiceCounts services() {
+  public SilentServiceCounts services() {
     return services;
   }
 

@@ -2,7 +2,7 @@ package io.phial.core.check;
 
 import static io.phial.common.Nanos.MILLI;
 
-import io.phial.common.Quota;
+import io.phial.common.UsageCounts;
 import io.phial.core.clock.ShardClock;
 import io.phial.core.record.ClientRecord;
 import io.phial.core.record.SavedChecks;
@@ -80,7 +80,7 @@ public final class CheckTable {
   private final ShardClock clock;
   private final BiConsumer<String, SavedChecks> history;
   private final Map<String, Entry> byId = new HashMap<>();
-  private final Quota entries = new Quota();
+  private final UsageCounts entries = new UsageCounts();
   private final Set<String> unsaved = new LinkedHashSet<>();
   private final ArrayDeque<String> toSweep = new ArrayDeque<>();
 

@@ -40,7 +40,7 @@ public final class DarkMachineRules {
   }
 
   /** What one node found when it tried to connect to a kubelet. */
-  public enum Probe {
+  public enum KubeletReachability {
     /** The machine accepted or refused a connection. */
     ANSWERED,
     /** It did not answer, although this node could connect a short while ago. */
@@ -93,11 +93,11 @@ public final class DarkMachineRules {
    * @param actions the machines that it has acted on within the window, and that are still away
    */
   public static Optional<String> objection(
-      List<Probe> probes, long uptimeMillis, int actions, int machines) {
+      List<KubeletReachability> probes, long uptimeMillis, int actions, int machines) {
     if (uptimeMillis < WINDOW_MILLIS) {
       return Optional.of("the deciding node has just started");
     }
-    if (Collections.frequency(probes, Probe.LOST) < 2) {
+    if (Collections.frequency(probes, KubeletReachability.LOST) < 2) {
       return Optional.of("fewer than two nodes can confirm that they have lost its kubelet");
     }
     return actions < actionsMax(machines)

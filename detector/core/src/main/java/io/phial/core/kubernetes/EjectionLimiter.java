@@ -1,7 +1,7 @@
 package io.phial.core.kubernetes;
 
 import io.phial.common.Nanos;
-import io.phial.common.Quota;
+import io.phial.common.UsageCounts;
 import io.phial.protocol.ClientIds;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -74,7 +74,7 @@ public final class EjectionLimiter {
   }
 
   private final Map<String, Map<String, Sick>> groups = new HashMap<>();
-  private final Quota pods = new Quota();
+  private final UsageCounts pods = new UsageCounts();
 
   /** Creates a table without grants. */
   public EjectionLimiter() {}

@@ -5,7 +5,7 @@ import static io.phial.common.Nanos.MILLI;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.core.owner.ReportPrecedence.Priority;
-import io.phial.core.owner.SenderTracker.Holder;
+import io.phial.core.owner.SenderTracker.ActiveConnection;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
@@ -130,7 +130,7 @@ final class BeatReportHandler extends ReportHandler {
     }
     ClientSpec declared = register.spec();
     actions.onConnectionlessSender(declared, register.caller(), nowNanos);
-    Holder holder = senders.holder(row);
+    ActiveConnection holder = senders.holder(row);
     ClientSpec known = holder == null ? null : shard.spec(row);
     ClientSpec spec = shard.pacing().underLoad(declared);
     SessionAllocator.Allocation given = sessions.give(shard, spec);
@@ -181,7 +181,7 @@ final class BeatReportHandler extends ReportHandler {
       countBeat(delivery, row, nowNanos);
       reply = afterBeat(row);
     } else {
-      Holder holder = senders.holder(row);
+      ActiveConnection holder = senders.holder(row);
       ClientSpec known = holder == null ? null : shard.spec(row);
       boolean isNew = row == Shard.NONE ? !mayBeKnown : shard.verdict(row) == Verdict.LEFT;
       Reply.Refused refusal = isNew ? actions.admit(spec.id()) : null;

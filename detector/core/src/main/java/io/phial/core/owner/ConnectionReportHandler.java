@@ -6,7 +6,7 @@ import static io.phial.common.Nanos.SECOND;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.core.owner.ReportPrecedence.Priority;
-import io.phial.core.owner.SenderTracker.Holder;
+import io.phial.core.owner.SenderTracker.ActiveConnection;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
@@ -38,9 +38,10 @@ final class ConnectionReportHandler extends ReportHandler {
     }
     ClientSpec spec = open.spec();
     long openedNanos = delivery.earliestNanos() - open.openNanos();
-    Holder holder =
-        new Holder(delivery.origin(), open.from().number(), openedNanos, open.details(), isRun);
-    Holder rival = senders.isFromHolder(delivery, row) ? null : senders.holder(row);
+    ActiveConnection holder =
+        new ActiveConnection(
+            delivery.origin(), open.from().number(), openedNanos, open.details(), isRun);
+    ActiveConnection rival = senders.isFromHolder(delivery, row) ? null : senders.holder(row);
     ClientSpec known = row == Shard.NONE ? null : shard.spec(row);
     long intervalNanos = known != null ? known.intervalNanos() : spec.intervalNanos();
     long recentNanos =
@@ -172,7 +173,7 @@ final class ConnectionReportHandler extends ReportHandler {
   void onAccessNodeLost(String node, long nowNanos) {
     shard.forEachRow(
         row -> {
-          Holder holder = senders.holder(row);
+          ActiveConnection holder = senders.holder(row);
           if (holder != null && holder.node().equals(node)) {
             shard.attach(row, null);
             shard.onAccessNodeLost(row, node, nowNanos);

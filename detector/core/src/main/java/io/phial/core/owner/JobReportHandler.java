@@ -3,7 +3,7 @@ package io.phial.core.owner;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.core.owner.ReportPrecedence.Priority;
-import io.phial.core.owner.SenderTracker.Holder;
+import io.phial.core.owner.SenderTracker.ActiveConnection;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply;
@@ -45,7 +45,7 @@ final class JobReportHandler extends ReportHandler {
     } else if (senders.isOutdated(delivery, Priority.of(run.step()), registeredRow, nowNanos)) {
       return Status.OUTDATED;
     }
-    Holder holder = senders.holder(registeredRow);
+    ActiveConnection holder = senders.holder(registeredRow);
     Reply.Refused refusal = known == null && !mayBeKnown ? actions.admit(spec.id()) : null;
     if (refusal == null) {
       Runnable list = () -> shard.declareJob(spec, nowNanos);

@@ -7,7 +7,7 @@ import io.phial.Verdict;
 import io.phial.common.Nanos;
 import io.phial.core.blind.BlindPeriod.Scope;
 import io.phial.core.blind.BlindPeriods;
-import io.phial.core.overload.SharedCapacity;
+import io.phial.core.overload.NodeClientLimit;
 import io.phial.core.placement.Slots;
 import io.phial.core.record.ClientRecord;
 import io.phial.core.record.Evidence;
@@ -31,7 +31,7 @@ import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.SessionMasterSecret;
-import io.phial.protocol.Tickets;
+import io.phial.protocol.SessionTickets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -288,7 +288,7 @@ public final class Owner {
   public Owner(
       String selfId,
       ShardOptions options,
-      SharedCapacity capacity,
+      NodeClientLimit capacity,
       RandomGenerator random,
       Actions actions,
       long nowNanos) {
@@ -516,7 +516,7 @@ public final class Owner {
         int session = sessions[from + i];
         long ticket = tickets[from + i];
         int row =
-            ticket == Tickets.NONE || batchRows[i] == Shard.NONE
+            ticket == SessionTickets.NONE || batchRows[i] == Shard.NONE
                 ? batchRows[i]
                 : reports.rowOf(session, ticket);
         if (row == Shard.NONE) {

@@ -9,7 +9,7 @@ import io.phial.core.report.Sender;
 import io.phial.core.shard.SessionAllocator;
 import io.phial.core.shard.Shard;
 import io.phial.core.spec.Profiles;
-import io.phial.protocol.Tickets;
+import io.phial.protocol.SessionTickets;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
@@ -63,7 +63,7 @@ final class ReportDispatcher {
     }
     int row = SessionAllocator.rowOf(shard, session);
     boolean mayBeReplayed =
-        ticket != Tickets.NONE
+        ticket != SessionTickets.NONE
             && row != Shard.NONE
             && SessionAllocator.isDeadWithoutCounter(shard, row);
     return mayBeReplayed ? Shard.NONE : row;

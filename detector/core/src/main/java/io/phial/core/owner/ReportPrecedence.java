@@ -66,10 +66,10 @@ final class ReportPrecedence {
 
   private final Map<String, Entry> entries = new LinkedHashMap<>();
 
-  private record Incarnation(String id, long incarnation) {}
+  private record RunId(String id, long incarnation) {}
 
   /** When each named run ended. A job repeats its report, perhaps while its next run goes on. */
-  private final Map<Incarnation, Long> endedNanos = new LinkedHashMap<>();
+  private final Map<RunId, Long> endedNanos = new LinkedHashMap<>();
 
   /** Stands in for the entries that did not fit. */
   private @Nullable Entry evicted;
@@ -96,7 +96,7 @@ final class ReportPrecedence {
 
   void onRunEnded(String id, long incarnation, long nowNanos) {
     if (incarnation != 0) {
-      endedNanos.put(new Incarnation(id, incarnation), nowNanos);
+      endedNanos.put(new RunId(id, incarnation), nowNanos);
     }
     if (endedNanos.size() > ENTRIES_MAX) {
       endedNanos.remove(endedNanos.keySet().iterator().next());
@@ -104,7 +104,7 @@ final class ReportPrecedence {
   }
 
   boolean hasRunEnded(String id, long incarnation) {
-    return endedNanos.containsKey(new Incarnation(id, incarnation));
+    return endedNanos.containsKey(new RunId(id, incarnation));
   }
 
   /** Forgets all durable reports and runs of a client. */

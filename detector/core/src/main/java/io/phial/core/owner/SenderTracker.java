@@ -24,7 +24,7 @@ final class SenderTracker {
    *
    * @param isRun whether it is one run of an expected job. Its beats then count for nothing.
    */
-  record Holder(
+  record ActiveConnection(
       String node, int number, long openedNanos, ConnectionDetails details, boolean isRun) {}
 
   /** Attached instead if a datagram client has also beaten outside its session. */
@@ -45,17 +45,19 @@ final class SenderTracker {
     this.actions = actions;
   }
 
-  @Nullable Holder holder(int row) {
-    return row != Shard.NONE && shard.attachment(row) instanceof Holder holder ? holder : null;
+  @Nullable ActiveConnection holder(int row) {
+    return row != Shard.NONE && shard.attachment(row) instanceof ActiveConnection holder
+        ? holder
+        : null;
   }
 
   @Nullable ConnectionDetails connection(int row) {
-    Holder holder = holder(row);
+    ActiveConnection holder = holder(row);
     return holder == null ? null : holder.details;
   }
 
   boolean isHeldBy(int row, String node, int number) {
-    Holder holder = holder(row);
+    ActiveConnection holder = holder(row);
     return holder != null && holder.number == number && holder.node.equals(node);
   }
 
@@ -72,7 +74,7 @@ final class SenderTracker {
   }
 
   boolean isInRun(int row) {
-    Holder holder = holder(row);
+    ActiveConnection holder = holder(row);
     return holder != null && holder.isRun;
   }
 
@@ -121,7 +123,7 @@ final class SenderTracker {
 
   /** Tells a connection that another sender has taken its id. */
   void replace(
-      @Nullable Holder before,
+      @Nullable ActiveConnection before,
       @Nullable ClientSpec known,
       Caller by,
       ClientSpec spec,

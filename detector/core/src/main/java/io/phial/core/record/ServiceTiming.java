@@ -7,7 +7,7 @@ import static io.phial.common.WirePrimitives.writeNumber;
 import io.phial.Verdict;
 import io.phial.common.MalformedFrameException;
 import io.phial.common.WirePrimitives;
-import io.phial.core.clock.MajorityClock;
+import io.phial.core.clock.MajorityWallClock;
 import io.phial.core.placement.Slots;
 import io.phial.core.spec.ClientSpec;
 import io.phial.phi.model.PhiModel;
@@ -89,7 +89,7 @@ public record ServiceTiming(
 
   private static long stepMillis(long offsetBeforeMillis, long offsetMillis) {
     long grownMillis = offsetMillis - offsetBeforeMillis;
-    return grownMillis > MajorityClock.APART_MILLIS_MAX ? grownMillis : 0;
+    return grownMillis > MajorityWallClock.APART_MILLIS_MAX ? grownMillis : 0;
   }
 
   /**

@@ -4,7 +4,7 @@ import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
 import static io.phial.core.report.Reply.Refused.Cause.UNDELIVERED;
 
-import io.phial.common.Quota;
+import io.phial.common.UsageCounts;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.report.Message;
@@ -163,7 +163,7 @@ public final class Router {
    */
   private final Map<Sender, Request> openings = new HashMap<>();
 
-  private Quota openingsByTenant = new Quota();
+  private UsageCounts openingsByTenant = new UsageCounts();
 
   private final ConnectionTable connections = new ConnectionTable();
 
@@ -225,7 +225,7 @@ public final class Router {
     requests.values().forEach(request -> request.answer(STARTING));
     requests.clear();
     openings.clear();
-    openingsByTenant = new Quota();
+    openingsByTenant = new UsageCounts();
   }
 
   /** Updates the nodes that share this node's clients, as gossip sees them. */

@@ -5,7 +5,7 @@ import io.phial.Verdict;
 import io.phial.core.check.CheckedClients;
 import io.phial.core.job.Job;
 import io.phial.core.job.JobTable;
-import io.phial.core.overload.SharedCapacity;
+import io.phial.core.overload.NodeClientLimit;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.ClientType;
 import io.phial.core.spec.IntervalPreferences;
@@ -29,7 +29,7 @@ final class ClientTable implements CheckedClients {
   /** Maximum number of rows moved, and of ids examined, per call to {@link #compact}. */
   static final int COMPACT_BUDGET = 256;
 
-  private final SharedCapacity capacity;
+  private final NodeClientLimit capacity;
   private final Profiles profiles;
   private final RowStorage records;
   private final ColdFieldArena ids = new ColdFieldArena();
@@ -73,7 +73,7 @@ final class ClientTable implements CheckedClients {
   private int looked;
 
   /** Creates a table that shares its capacity with other tables. */
-  ClientTable(int clientsMax, SharedCapacity capacity, Profiles profiles, int seed) {
+  ClientTable(int clientsMax, NodeClientLimit capacity, Profiles profiles, int seed) {
     this.profiles = profiles;
     this.capacity = capacity;
 

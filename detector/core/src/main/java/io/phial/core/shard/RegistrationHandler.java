@@ -7,7 +7,7 @@ import io.phial.Verdict;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.BlindPeriod;
 import io.phial.core.check.AgentCheckFailures;
-import io.phial.core.clock.MajorityClock;
+import io.phial.core.clock.MajorityWallClock;
 import io.phial.core.clock.ShardClock;
 import io.phial.core.job.Job;
 import io.phial.core.record.ClientRecord;
@@ -352,7 +352,7 @@ final class RegistrationHandler {
       int row, ClientRecord record, long returnNanos, long nowEpochMillis) {
     Job job = Objects.requireNonNull(clients.jobs().of(row));
     job.restore(record, clock.nowNanos(), nowEpochMillis);
-    if (record.lastSeenEpochMillis() - nowEpochMillis > MajorityClock.APART_MILLIS_MAX) {
+    if (record.lastSeenEpochMillis() - nowEpochMillis > MajorityWallClock.APART_MILLIS_MAX) {
       // A wrong clock has written it. Unless it is corrected, each takeover begins the wait anew.
       clients.jobs().onClockStep(row);
     }

@@ -4,7 +4,7 @@ import io.phial.Verdict;
 import io.phial.core.placement.Slots;
 import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.SessionMasterSecret;
-import io.phial.protocol.Tickets;
+import io.phial.protocol.SessionTickets;
 import java.util.random.RandomGenerator;
 
 /**
@@ -106,11 +106,11 @@ public final class SessionAllocator {
    * are reused, so an authentic datagram may come from an earlier holder. Changes and allocates
    * nothing.
    *
-   * @param ticket {@link Tickets#NONE} if an open node received the datagram
+   * @param ticket {@link SessionTickets#NONE} if an open node received the datagram
    */
   public static boolean isForeign(
       Shard shard, int session, long ticket, SessionMasterSecret secret) {
-    if (ticket == Tickets.NONE) {
+    if (ticket == SessionTickets.NONE) {
       return false;
     }
     int row = shard.rowOfSession(session);

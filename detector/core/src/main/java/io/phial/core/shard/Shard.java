@@ -12,7 +12,7 @@ import io.phial.core.check.CheckWindow;
 import io.phial.core.clock.ShardClock;
 import io.phial.core.job.Job;
 import io.phial.core.job.JobTable;
-import io.phial.core.overload.SharedCapacity;
+import io.phial.core.overload.NodeClientLimit;
 import io.phial.core.record.ClientRecord;
 import io.phial.core.record.Evidence;
 import io.phial.core.spec.ClientSpec;
@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * ShardOptions#stallNanos}, the shard has stalled, and that time is blind. It then suspends
  * learning and deadline checks for two ticks, so that beats queued in the sockets are read first.
  *
- * <p>{@link ShardOptions#clientsMax} and the {@link SharedCapacity} limit the number of clients. A
+ * <p>{@link ShardOptions#clientsMax} and the {@link NodeClientLimit} limit the number of clients. A
  * full shard silently evicts the client that has been DEAD or LEFT the longest. If there is none,
  * it rejects and counts the new client. A tick handles at most {@value #DUE_PER_TICK} due rows and
  * defers the rest. Ticks also free unused memory gradually.
@@ -89,11 +89,11 @@ public final class Shard {
 
   /** Creates an empty shard. */
   public Shard(ShardOptions options, VerdictSink sink, long nowNanos) {
-    this(options, SharedCapacity.OWN, sink, nowNanos);
+    this(options, NodeClientLimit.OWN, sink, nowNanos);
   }
 
   /** Creates an empty shard that shares its capacity with other shards. */
-  public Shard(ShardOptions options, SharedCapacity capacity, VerdictSink sink, long nowNanos) {
+  public Shard(ShardOptions options, NodeClientLimit capacity, VerdictSink sink, long nowNanos) {
     this.blind = new BlindPeriods(options.reconnectGraceNanos(), nowNanos);
     this.clock = new ShardClock(options.tickNanos(), options.stallNanos(), blind, nowNanos);
     int seed = (int) (nowNanos ^ nowNanos >>> 32);

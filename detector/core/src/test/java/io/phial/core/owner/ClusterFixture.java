@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.Verdict;
-import io.phial.core.overload.SharedCapacity;
+import io.phial.core.overload.NodeClientLimit;
 import io.phial.core.placement.Placement;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
@@ -40,7 +40,7 @@ import io.phial.membership.wire.StreamPacket;
 import io.phial.protocol.CheckResults;
 import io.phial.protocol.ProbeResult;
 import io.phial.protocol.SessionMasterSecret;
-import io.phial.protocol.Tickets;
+import io.phial.protocol.SessionTickets;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -420,7 +420,7 @@ final class ClusterFixture {
       this.id = id;
       router =
           new Router(id, (epochMillisAt(now) + clockErrorMillis) * 1_000, 100, 1 << 20, this, now);
-      owner = new Owner(id, OPTIONS, SharedCapacity.OWN, new SplittableRandom(now), this, now);
+      owner = new Owner(id, OPTIONS, NodeClientLimit.OWN, new SplittableRandom(now), this, now);
       takeover = new Takeover(id, 1, 0, router, this);
     }
 
@@ -487,7 +487,7 @@ final class ClusterFixture {
     }
 
     void beat(int session, int sequence) {
-      beat(new Sender.Datagram(session, Tickets.NONE, sequence));
+      beat(new Sender.Datagram(session, SessionTickets.NONE, sequence));
     }
 
     void beat(Sender.Datagram from) {
@@ -505,12 +505,13 @@ final class ClusterFixture {
     }
 
     List<Reply> goodbye(int session, int sequence) {
-      return request(new Report.Goodbye(new Sender.Datagram(session, Tickets.NONE, sequence), ""));
+      return request(
+          new Report.Goodbye(new Sender.Datagram(session, SessionTickets.NONE, sequence), ""));
     }
 
     List<Reply> quiet(int session, int sequence, int millis) {
       return request(
-          new Report.Quiet(new Sender.Datagram(session, Tickets.NONE, sequence), millis));
+          new Report.Quiet(new Sender.Datagram(session, SessionTickets.NONE, sequence), millis));
     }
 
     Connection connect(ClientSpec spec) {

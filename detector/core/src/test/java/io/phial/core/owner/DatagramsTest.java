@@ -17,7 +17,7 @@ import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.spec.ClientSpec;
-import io.phial.protocol.Tickets;
+import io.phial.protocol.SessionTickets;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -52,7 +52,8 @@ class DatagramsTest {
     long[] tickets =
         IntStream.of(sessions)
             .mapToLong(
-                session -> hasTickets ? ClusterFixture.SECRET.ticket(ID, session) : Tickets.NONE)
+                session ->
+                    hasTickets ? ClusterFixture.SECRET.ticket(ID, session) : SessionTickets.NONE)
             .toArray();
     f.n1.owner.onLocalBeats(sessions, tickets, new int[] {101, 1}, 2, f.now);
     for (int sequence = 2; sequence < 30; sequence++) {
@@ -252,7 +253,7 @@ class DatagramsTest {
   void shouldNotEndAClientByALateGoodbyeThatItsHttpBeatsMayHaveOvertaken() {
     int session = f.n3.register(udp(1));
     f.everySecond(3, () -> f.n2.request(ClusterFixture.http(udp(0))));
-    Report goodbye = new Report.Goodbye(new Sender.Datagram(session, Tickets.NONE, 1), "");
+    Report goodbye = new Report.Goodbye(new Sender.Datagram(session, SessionTickets.NONE, 1), "");
     f.n3.request(goodbye, 2 * SECOND);
     assertThat(f.verdicts()).containsExactly(ALIVE);
     f.n3.request(goodbye);

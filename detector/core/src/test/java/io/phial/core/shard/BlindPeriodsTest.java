@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.ProlongedBlindness;
-import io.phial.core.blind.ServiceCounts;
+import io.phial.core.blind.SilentServiceCounts;
 import io.phial.core.record.ClientRecord;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
@@ -511,7 +511,7 @@ class BlindPeriodsTest {
 
   @Test
   void shouldCountAMassFailureOverAllShardsOfTheNode() {
-    ServiceCounts counts = ServiceCounts.ofOneThread();
+    SilentServiceCounts counts = SilentServiceCounts.ofOneThread();
     counts.add(100, 0);
     f.shard.blind().shareCounts(counts);
     fleet(30);

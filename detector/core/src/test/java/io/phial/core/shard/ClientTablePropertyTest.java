@@ -2,7 +2,7 @@ package io.phial.core.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.overload.SharedCapacity;
+import io.phial.core.overload.NodeClientLimit;
 import io.phial.core.table.RowStorage;
 import java.util.HashMap;
 import java.util.List;
@@ -19,7 +19,7 @@ class ClientTablePropertyTest {
       @ForAll @Size(min = 50, max = 600) List<@IntRange(max = 5_999) Integer> operations,
       @ForAll @IntRange(min = 1, max = 300) int ids) {
     ClientTable table =
-        new ClientTable(100, SharedCapacity.OWN, ShardFixture.OPTIONS.allProfiles(), 7);
+        new ClientTable(100, NodeClientLimit.OWN, ShardFixture.OPTIONS.allProfiles(), 7);
     Map<String, Integer> sessions = new HashMap<>();
     for (int operation : operations) {
       String id = "id-" + "x".repeat(operation % ids % 40) + operation % ids;

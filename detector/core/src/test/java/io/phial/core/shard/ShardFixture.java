@@ -2,7 +2,7 @@ package io.phial.core.shard;
 
 import io.phial.Transport;
 import io.phial.Verdict;
-import io.phial.core.overload.SharedCapacity;
+import io.phial.core.overload.NodeClientLimit;
 import io.phial.core.spec.ClientSpec;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,10 +22,10 @@ final class ShardFixture {
   }
 
   ShardFixture(ShardOptions options, long start) {
-    this(options, SharedCapacity.OWN, start);
+    this(options, NodeClientLimit.OWN, start);
   }
 
-  ShardFixture(ShardOptions options, SharedCapacity capacity, long start) {
+  ShardFixture(ShardOptions options, NodeClientLimit capacity, long start) {
     now = start;
     shard = new Shard(options, capacity, (row, change) -> changes.add(change), start);
   }

@@ -2,7 +2,7 @@ package io.phial.core.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.overload.SharedCapacity;
+import io.phial.core.overload.NodeClientLimit;
 import io.phial.core.table.DeadRowQueue;
 import io.phial.core.table.RowStorage;
 import io.phial.core.table.TimingWheel;
@@ -21,7 +21,7 @@ class ShrinkPropertyTest {
   private static final int CLIENTS = 30_000;
 
   private final ClientTable table =
-      new ClientTable(CLIENTS, SharedCapacity.OWN, ShardFixture.OPTIONS.allProfiles(), 7);
+      new ClientTable(CLIENTS, NodeClientLimit.OWN, ShardFixture.OPTIONS.allProfiles(), 7);
   private final DeadRowQueue retired = new DeadRowQueue();
   private final TimingWheel wheel = new TimingWheel(table.records(), 10, 0);
   private final Map<String, Integer> sessions = new HashMap<>();

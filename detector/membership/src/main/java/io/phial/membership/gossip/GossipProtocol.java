@@ -39,7 +39,7 @@ public final class GossipProtocol {
   private final ObserverAssignments assignments;
   private final LocalHealth health;
   private final Pinger pinger;
-  private final Majority majority;
+  private final MajorityTracker majority;
   private final NodeJudge judge;
   private final LossyPeerDetector lossyPeers;
   private final PausingNodeDetector pauses;
@@ -68,7 +68,7 @@ public final class GossipProtocol {
     health = new LocalHealth(options, assignments);
     pinger = new Pinger(options, roster, gossipSender, random);
     roster.listen(pinger::ping, pinger::onVerdict);
-    majority = new Majority(options, roster, pinger);
+    majority = new MajorityTracker(options, roster, pinger);
     judge = new NodeJudge(options, roster, gossipSender, health, majority, pinger, outbox);
     lossyPeers = new LossyPeerDetector(options, roster, gossipSender, health, judge);
     pauses = new PausingNodeDetector(options, roster, gossipSender, health);

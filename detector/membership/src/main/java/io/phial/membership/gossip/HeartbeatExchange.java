@@ -124,7 +124,7 @@ final class HeartbeatExchange {
     if (watch.acquainted) {
       boolean recent = hold < Frame.ShortBeat.HOLD_NANOS_MAX;
       return new Frame.ShortBeat(
-          Frame.ShortBeat.life(gossipSender.senderId()),
+          Frame.ShortBeat.shortName(gossipSender.senderId()),
           (int) sequence & 0xFFFF,
           echo >= 0 && recent ? (int) echo & 0xFF : -1,
           hold,
@@ -153,10 +153,10 @@ final class HeartbeatExchange {
    * Expands a short beat, or returns null if its short name or sequence number cannot be resolved.
    */
   Frame.@Nullable Beat expand(Frame.ShortBeat beat, long nowNanos) {
-    PeerIncarnation sender = byShortName.get(beat.life());
+    PeerIncarnation sender = byShortName.get(beat.shortName());
     PeerObservation watch = sender == null ? null : sender.peer.watch;
     if (sender == null || watch == null || sender.isOver()) {
-      byShortName.remove(beat.life());
+      byShortName.remove(beat.shortName());
       return null;
     }
     long last = watch.sequence;
@@ -182,7 +182,7 @@ final class HeartbeatExchange {
 
   /** Caches the short name of a full beat's sender. */
   void learn(RosterEntry peer, Frame.SenderId senderId) {
-    int name = Frame.ShortBeat.life(senderId);
+    int name = Frame.ShortBeat.shortName(senderId);
     if (!byShortName.containsKey(name)) {
       byShortName.values().removeIf(PeerIncarnation::isOver);
     }

@@ -36,7 +36,7 @@ final class NodeJudge {
   private final Roster roster;
   private final GossipSender gossipSender;
   private final LocalHealth health;
-  private final Majority majority;
+  private final MajorityTracker majority;
   private final Pinger pinger;
   private final GossipActions outbox;
 
@@ -45,7 +45,7 @@ final class NodeJudge {
       Roster roster,
       GossipSender gossipSender,
       LocalHealth health,
-      Majority majority,
+      MajorityTracker majority,
       Pinger pinger,
       GossipActions outbox) {
     this.options = options;

@@ -1,7 +1,7 @@
 package io.phial.membership.gossip;
 
 import io.phial.membership.wire.Rumour;
-import io.phial.phi.model.SingleSubjectPhi;
+import io.phial.phi.model.PeerPhi;
 import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +35,7 @@ final class PeerObservation {
 
   // The estimate is created when this node first observes the peer.
   long observedNanos;
-  private @Nullable SingleSubjectPhi estimate;
+  private @Nullable PeerPhi estimate;
   final TreeMap<String, ObserverVote> votes = new TreeMap<>();
   List<RosterEntry> observers = List.of();
   long observersVersion = -1;
@@ -88,12 +88,12 @@ final class PeerObservation {
     observedNanos = nowNanos;
     beats = 0;
     lossState.restart();
-    SingleSubjectPhi current = estimate;
+    PeerPhi current = estimate;
     if (current != null) {
       current.restart(options.intervalNanos(), nowNanos);
       return;
     }
-    estimate = new SingleSubjectPhi(options.intervalNanos(), nowNanos);
+    estimate = new PeerPhi(options.intervalNanos(), nowNanos);
   }
 
   void unobserve() {
@@ -138,12 +138,12 @@ final class PeerObservation {
   }
 
   long silenceNanos(long nowNanos) {
-    SingleSubjectPhi current = estimate;
+    PeerPhi current = estimate;
     return current == null ? -1 : nowNanos - current.lastArrivalNanos();
   }
 
   double phi(long nowNanos) {
-    SingleSubjectPhi current = estimate;
+    PeerPhi current = estimate;
     return current == null ? 0 : current.phi(nowNanos);
   }
 
@@ -160,7 +160,7 @@ final class PeerObservation {
     sequence = newSequence;
     beats++;
     beatNanos = nowNanos;
-    SingleSubjectPhi current = estimate;
+    PeerPhi current = estimate;
     if (peer.observed && current != null) {
       if (queued) {
         current.onQueuedBeat(newSequence, nowNanos);
@@ -174,7 +174,7 @@ final class PeerObservation {
     observedNanos += stallNanos;
     lossState.confirmedNanos += stallNanos;
     lossState.pausingNanos += stallNanos;
-    SingleSubjectPhi current = estimate;
+    PeerPhi current = estimate;
     if (observed && current != null) {
       current.shift(stallNanos);
     }

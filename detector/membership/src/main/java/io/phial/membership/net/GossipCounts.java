@@ -1,7 +1,7 @@
 package io.phial.membership.net;
 
 import io.phial.common.MalformedFrameException.Kind;
-import io.phial.membership.wire.GossipBandwidthLimit.Share;
+import io.phial.membership.wire.GossipBandwidthLimit.TrafficClass;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -36,7 +36,7 @@ public final class GossipCounts {
   public final AtomicLong connections = new AtomicLong();
 
   private final Map<Kind, Long> dropped = new ConcurrentHashMap<>();
-  private final Map<Share, Long> withheld = new ConcurrentHashMap<>();
+  private final Map<TrafficClass, Long> withheld = new ConcurrentHashMap<>();
 
   GossipCounts() {}
 
@@ -58,7 +58,7 @@ public final class GossipCounts {
     dropped.merge(kind, 1L, Long::sum);
   }
 
-  void withheld(Share share) {
+  void withheld(TrafficClass share) {
     withheld.merge(share, 1L, Long::sum);
   }
 
@@ -68,7 +68,7 @@ public final class GossipCounts {
   }
 
   /** Returns how many frames of a share were not sent. */
-  public long countWithheld(Share share) {
+  public long countWithheld(TrafficClass share) {
     return withheld.getOrDefault(share, 0L);
   }
 

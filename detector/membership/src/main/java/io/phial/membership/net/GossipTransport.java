@@ -13,7 +13,7 @@ import io.phial.membership.gossip.ConnectResult;
 import io.phial.membership.wire.Frame;
 import io.phial.membership.wire.FrameCodec;
 import io.phial.membership.wire.GossipBandwidthLimit;
-import io.phial.membership.wire.GossipBandwidthLimit.Share;
+import io.phial.membership.wire.GossipBandwidthLimit.TrafficClass;
 import io.phial.membership.wire.GossipRefusalReply;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -137,7 +137,7 @@ final class GossipTransport {
     }
     out.clear();
     int length = codec.encode(frame, out);
-    Share share = GossipBandwidthLimit.shareOf(frame);
+    TrafficClass share = GossipBandwidthLimit.shareOf(frame);
     if (!budget.take(share, length + GossipCounts.UDP_HEADER_BYTES, System.nanoTime())) {
       counts.withheld(share);
       return;
@@ -157,7 +157,7 @@ final class GossipTransport {
   /** Sends a frame over a new connection, best effort. */
   void stream(Endpoint to, Frame frame) {
     Buffer bytes = streams.encode(frame);
-    Share share = GossipBandwidthLimit.shareOf(frame);
+    TrafficClass share = GossipBandwidthLimit.shareOf(frame);
     if (!budget.take(share, bytes.length(), System.nanoTime()) || !streams.send(to, bytes)) {
       counts.withheld(share);
     }

@@ -56,7 +56,7 @@ public sealed interface Frame permits Frame.WithSender, Frame.ShortBeat, Frame.H
   /**
    * A compact heartbeat for a receiver that already knows the sender's short name.
    *
-   * @param life the sender's short name: a hash of its id, birth and incarnation
+   * @param shortName the sender's short name: a hash of its id, birth and incarnation
    * @param sequence the low 16 bits
    * @param echoSequence the low 8 bits of the last beat heard from the receiver, -1 for none
    * @param echoHoldNanos time since that beat arrived, encoded in units of 64 microseconds, up to 4
@@ -65,7 +65,7 @@ public sealed interface Frame permits Frame.WithSender, Frame.ShortBeat, Frame.H
    * @param wanted true when the sender wants each beat echoed for now
    */
   record ShortBeat(
-      int life,
+      int shortName,
       int sequence,
       int echoSequence,
       long echoHoldNanos,
@@ -77,7 +77,7 @@ public sealed interface Frame permits Frame.WithSender, Frame.ShortBeat, Frame.H
     public static final long HOLD_NANOS_MAX = 0xFFFFL * FrameBodyCodec.HOLD_UNIT_NANOS;
 
     /** Returns the short name for a node's incarnation. */
-    public static int life(SenderId senderId) {
+    public static int shortName(SenderId senderId) {
       long seed = senderId.birth() * 31 + senderId.incarnation();
       return (int) Xxh64.hash(senderId.id(), seed);
     }

@@ -176,7 +176,7 @@ final class FrameBodyCodec {
     type |= beat.rumours().isEmpty() ? 0 : SHORT_RUMOURS;
     type |= beat.echoSequence() < 0 ? 0 : SHORT_ECHO;
     type |= beat.wanted() ? SHORT_WANTED : 0;
-    out.put((byte) type).putInt(beat.life()).putShort((short) beat.sequence());
+    out.put((byte) type).putInt(beat.shortName()).putShort((short) beat.sequence());
     if (beat.echoSequence() >= 0) {
       long hold = Math.min(ShortBeat.HOLD_NANOS_MAX, beat.echoHoldNanos()) / HOLD_UNIT_NANOS;
       out.put((byte) beat.echoSequence()).putShort((short) hold);
@@ -189,13 +189,13 @@ final class FrameBodyCodec {
   private static ShortBeat readShort(int type, ByteBuffer in) throws MalformedFrameException {
     boolean echoes = (type & SHORT_ECHO) != 0;
     WirePrimitives.need(in, echoes ? 9 : 6);
-    int life = in.getInt();
+    int shortName = in.getInt();
     int sequence = in.getChar();
     int echo = echoes ? in.get() & 0xFF : -1;
     long hold = echoes ? in.getChar() * HOLD_UNIT_NANOS : 0;
     List<Rumour> rumours = (type & SHORT_RUMOURS) != 0 ? readRumours(in) : List.of();
     return new ShortBeat(
-        life, sequence, echo, hold, type & HEALTH_MAX, (type & SHORT_WANTED) != 0, rumours);
+        shortName, sequence, echo, hold, type & HEALTH_MAX, (type & SHORT_WANTED) != 0, rumours);
   }
 
   private static Frame readPingRequest(ByteBuffer in) throws MalformedFrameException {

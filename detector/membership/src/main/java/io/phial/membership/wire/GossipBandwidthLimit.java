@@ -12,7 +12,7 @@ import io.phial.common.TokenBucket;
  */
 public final class GossipBandwidthLimit {
   /** A frame's traffic class. Membership classes are listed from highest to lowest priority. */
-  public enum Share {
+  public enum TrafficClass {
     /** Beats, echoes and goodbyes. Always sent. */
     BEATS,
     /** Rumours and joins. Sent if the budget covers them. */
@@ -38,14 +38,14 @@ public final class GossipBandwidthLimit {
   }
 
   /** Returns a frame's traffic class. */
-  public static Share shareOf(Frame frame) {
+  public static TrafficClass shareOf(Frame frame) {
     if (frame instanceof Frame.Gossip || frame instanceof Frame.Join) {
-      return Share.RUMOURS;
+      return TrafficClass.RUMOURS;
     }
     if (frame instanceof Frame.JoinReply || frame instanceof Frame.Sync) {
-      return Share.EXCHANGE;
+      return TrafficClass.EXCHANGE;
     }
-    return Share.BEATS;
+    return TrafficClass.BEATS;
   }
 
   /**
@@ -55,7 +55,7 @@ public final class GossipBandwidthLimit {
    * @param nowNanos the monotonic time
    * @return false if the frame must be dropped, in which case nothing is charged
    */
-  public boolean take(Share share, int bytes, long nowNanos) {
+  public boolean take(TrafficClass share, int bytes, long nowNanos) {
     double left = budget.left(nowNanos);
     boolean goes =
         switch (share) {

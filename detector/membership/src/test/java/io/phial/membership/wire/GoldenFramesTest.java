@@ -174,13 +174,14 @@ final class GoldenFramesTest {
     frames.put("call", new Frame.Ping(by, false));
     frames.put("call-answer", new Frame.Ping(by, true));
     frames.put("digest", new Frame.Digest(by, 0x0102030405060708L));
-    int life = Frame.ShortBeat.life(by);
-    frames.put("short-beat", new Frame.ShortBeat(life, 65_535, -1, 0, 2, true, List.of()));
+    int shortName = Frame.ShortBeat.shortName(by);
+    frames.put("short-beat", new Frame.ShortBeat(shortName, 65_535, -1, 0, 2, true, List.of()));
     frames.put(
         "short-beat-with-echo",
-        new Frame.ShortBeat(life, 300, 255, 64_000 * 1_000L, 0, false, List.of()));
+        new Frame.ShortBeat(shortName, 300, 255, 64_000 * 1_000L, 0, false, List.of()));
     frames.put(
-        "short-beat-with-rumours", new Frame.ShortBeat(life, 301, 0, 64_000, 0, false, rumours));
+        "short-beat-with-rumours",
+        new Frame.ShortBeat(shortName, 301, 0, 64_000, 0, false, rumours));
     frames.put(
         "gossip-frail",
         new Frame.Gossip(

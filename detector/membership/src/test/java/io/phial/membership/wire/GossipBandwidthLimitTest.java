@@ -3,7 +3,7 @@ package io.phial.membership.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.phial.membership.wire.GossipBandwidthLimit.Share;
+import io.phial.membership.wire.GossipBandwidthLimit.TrafficClass;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -15,24 +15,24 @@ final class GossipBandwidthLimitTest {
 
   @Test
   void shouldLetRostersGiveWayFirstThenRumoursAndNeverBeats() {
-    assertThat(budget.take(Share.EXCHANGE, 500, now)).isTrue();
-    assertThat(budget.take(Share.EXCHANGE, 1, now)).isFalse();
-    assertThat(budget.take(Share.RUMOURS, 500, now)).isTrue();
-    assertThat(budget.take(Share.RUMOURS, 1, now)).isFalse();
-    assertThat(budget.take(Share.BEATS, 300, now)).isTrue();
+    assertThat(budget.take(TrafficClass.EXCHANGE, 500, now)).isTrue();
+    assertThat(budget.take(TrafficClass.EXCHANGE, 1, now)).isFalse();
+    assertThat(budget.take(TrafficClass.RUMOURS, 500, now)).isTrue();
+    assertThat(budget.take(TrafficClass.RUMOURS, 1, now)).isFalse();
+    assertThat(budget.take(TrafficClass.BEATS, 300, now)).isTrue();
 
     now += SECOND / 2; // The clock wraps here.
-    assertThat(budget.take(Share.RUMOURS, 201, now)).isFalse();
-    assertThat(budget.take(Share.RUMOURS, 200, now)).isTrue();
+    assertThat(budget.take(TrafficClass.RUMOURS, 201, now)).isFalse();
+    assertThat(budget.take(TrafficClass.RUMOURS, 200, now)).isTrue();
   }
 
   @Test
   void shouldLetALargeRosterGoWhenNothingElseHasToWait() {
-    assertThat(budget.take(Share.EXCHANGE, 3000, now)).isTrue();
+    assertThat(budget.take(TrafficClass.EXCHANGE, 3000, now)).isTrue();
     now += 2 * SECOND;
-    assertThat(budget.take(Share.RUMOURS, 1, now)).isFalse();
+    assertThat(budget.take(TrafficClass.RUMOURS, 1, now)).isFalse();
     now += SECOND;
-    assertThat(budget.take(Share.EXCHANGE, 3000, now)).isTrue();
+    assertThat(budget.take(TrafficClass.EXCHANGE, 3000, now)).isTrue();
   }
 
   @Test
@@ -40,7 +40,7 @@ final class GossipBandwidthLimitTest {
     long sent = 0;
     for (int i = 0; i < 10_000; i++) {
       now += SECOND / 1000;
-      sent += budget.take(Share.RUMOURS, 50, now) ? 50 : 0;
+      sent += budget.take(TrafficClass.RUMOURS, 50, now) ? 50 : 0;
     }
     assertThat(sent).isBetween(10_000L, 11_000L);
   }
@@ -48,11 +48,11 @@ final class GossipBandwidthLimitTest {
   @Test
   void shouldKnowEveryFramesShare() {
     Frame.SenderId by = new Frame.SenderId("n1", 1, 1);
-    assertThat(GossipBandwidthLimit.shareOf(new Frame.Leave(by))).isEqualTo(Share.BEATS);
+    assertThat(GossipBandwidthLimit.shareOf(new Frame.Leave(by))).isEqualTo(TrafficClass.BEATS);
     assertThat(GossipBandwidthLimit.shareOf(new Frame.Gossip(by, 0, List.of())))
-        .isEqualTo(Share.RUMOURS);
+        .isEqualTo(TrafficClass.RUMOURS);
     assertThat(GossipBandwidthLimit.shareOf(new Frame.Sync(by, true, List.of())))
-        .isEqualTo(Share.EXCHANGE);
+        .isEqualTo(TrafficClass.EXCHANGE);
   }
 
   @Test

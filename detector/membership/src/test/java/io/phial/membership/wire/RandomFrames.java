@@ -53,8 +53,8 @@ final class RandomFrames {
     double phi = random.nextInt(2000) / 100.0;
     return switch (random.nextInt(6)) {
       case 0 -> {
-        Frame.SenderId life = senderId();
-        yield new Rumour.Alive(node(id()), life.birth(), life.incarnation());
+        Frame.SenderId shortName = senderId();
+        yield new Rumour.Alive(node(id()), shortName.birth(), shortName.incarnation());
       }
       case 1 ->
           new Rumour.Verdict(
@@ -122,12 +122,12 @@ final class RandomFrames {
   }
 
   private RosterSyncEntry state() {
-    Frame.SenderId life = senderId();
+    Frame.SenderId shortName = senderId();
     GossipedNodeState standing = standing(random.nextInt(4));
     AccusationKind evidence =
         random.nextBoolean() ? AccusationKind.SILENCE : AccusationKind.REFUSED;
     return new RosterSyncEntry(
-        node(life.id()), life.birth(), life.incarnation(), standing, evidence);
+        node(shortName.id()), shortName.birth(), shortName.incarnation(), standing, evidence);
   }
 
   private NodeInfo node(String id) {

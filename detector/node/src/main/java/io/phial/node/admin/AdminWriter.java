@@ -6,7 +6,7 @@ import io.phial.node.database.HistoryReader;
 import io.phial.node.limits.FairQueue;
 import io.phial.node.replication.NotDurableException;
 import io.phial.node.replication.ReplicatedStore;
-import io.phial.node.replication.RowDetails;
+import io.phial.node.replication.RowJsonParser;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -81,7 +81,7 @@ public final class AdminWriter {
 
   /** Returns the minimum that a change has replaced: 0 for none, and null if it does not say. */
   static @Nullable Integer minimumBefore(Row change) {
-    return RowDetails.read(change, details -> details.getInteger(MINIMUM_BEFORE));
+    return RowJsonParser.read(change, details -> details.getInteger(MINIMUM_BEFORE));
   }
 
   /**

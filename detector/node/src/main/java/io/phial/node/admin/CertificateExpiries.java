@@ -7,7 +7,7 @@ import io.phial.core.replication.Row;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.ProbeTarget;
 import io.phial.node.replication.ReplicatedStore;
-import io.phial.node.replication.RowDetails;
+import io.phial.node.replication.RowJsonParser;
 import io.phial.protocol.ClientIds;
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;
@@ -64,7 +64,7 @@ public final class CertificateExpiries {
     ProbeTarget target = targetOf(id);
     return fact == null || target == null
         ? null
-        : RowDetails.read(
+        : RowJsonParser.read(
             fact,
             it -> target.address().equals(it.getString("address")) ? it.getLong("end") : null);
   }

@@ -12,7 +12,7 @@ import io.phial.node.config.Expectation;
 import io.phial.node.replication.NotDurableException;
 import io.phial.node.replication.ReplicatedStore;
 import io.phial.node.replication.ReplicatedStore.Quorum;
-import io.phial.node.replication.RowDetails;
+import io.phial.node.replication.RowJsonParser;
 import io.phial.node.replication.StorageQuota;
 import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
@@ -146,7 +146,7 @@ public final class Expectations {
 
   private void followExpectation(String id) {
     Row fact = replicatedStore.present(EXPECTATION, id);
-    Expectation now = fact == null ? null : RowDetails.read(fact, fields -> read(id, fields));
+    Expectation now = fact == null ? null : RowJsonParser.read(fact, fields -> read(id, fields));
     if (fact != null && now == null) {
       unreadable.add(id);
     } else {
@@ -174,7 +174,8 @@ public final class Expectations {
 
   private void followPing(String job) {
     Row fact = replicatedStore.present(PING, job);
-    String hash = fact == null ? null : RowDetails.read(fact, fields -> fields.getString("hash"));
+    String hash =
+        fact == null ? null : RowJsonParser.read(fact, fields -> fields.getString("hash"));
     String before = hash == null ? pingsByJob.remove(job) : pingsByJob.put(job, hash);
     if (before != null && !before.equals(hash)) {
       jobsBySecret.remove(before);
@@ -186,7 +187,7 @@ public final class Expectations {
 
   private void followSecret(String hash) {
     Row fact = replicatedStore.present(SECRET, hash);
-    String job = fact == null ? null : RowDetails.read(fact, fields -> fields.getString("job"));
+    String job = fact == null ? null : RowJsonParser.read(fact, fields -> fields.getString("job"));
     if (job != null) {
       jobsBySecret.put(hash, job);
       secretsByJob.computeIfAbsent(job, first -> new TreeSet<>()).add(hash);

@@ -7,7 +7,7 @@ import io.phial.node.admin.AdminWriter.Author;
 import io.phial.node.replication.NotificationRows;
 import io.phial.node.replication.ReplicatedStore;
 import io.phial.node.replication.ReplicatedStore.Quorum;
-import io.phial.node.replication.RowDetails;
+import io.phial.node.replication.RowJsonParser;
 import io.phial.node.replication.StorageQuota;
 import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
@@ -78,7 +78,7 @@ public final class Mutes {
   }
 
   private static @Nullable Mute read(Row fact) {
-    return RowDetails.read(
+    return RowJsonParser.read(
         fact,
         it ->
             new Mute(

@@ -175,7 +175,7 @@ public final class HealthSurveyCollector {
                         .toList()));
   }
 
-  private static Part find(ShardLoop shard, AlertTable.Interest interest, long nowNanos) {
+  private static Part find(ShardLoop shard, AlertTable.ScanRequest interest, long nowNanos) {
     FailureScan scan = shard.failures();
     boolean wasScanning = scan.isScanning();
     ScanResult findings = scan.find(interest, nowNanos);

@@ -5,7 +5,7 @@ import io.phial.node.admin.AdminWriter.Author;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.LogLevel;
-import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.ingress.BeatUrlParameters.InvalidParameterException;
 import io.phial.node.limits.FairQueue;
 import io.phial.node.logging.Logging;
 import io.phial.node.view.FormatLevelGuard;
@@ -83,7 +83,7 @@ public final class AdminApi {
         "raiseFormatLevel",
         (request, parameters, rights) -> {
           if (!parameters.containsKey("level")) {
-            throw new Unreadable("give the level in the URL, as ?level=2");
+            throw new InvalidParameterException("give the level in the URL, as ?level=2");
           }
           int wanted = Integer.parseInt(parameters.get("level"));
           change(request, rights, "asked for format level " + wanted);
@@ -125,7 +125,8 @@ public final class AdminApi {
         : Future.failedFuture(cause);
   }
 
-  private LogLevel wantedLevel(HttpServerRequest request, @Nullable String name) throws Unreadable {
+  private LogLevel wantedLevel(HttpServerRequest request, @Nullable String name)
+      throws InvalidParameterException {
     RequestGuard.refuseBody(request, "?level=debug");
     return name == null ? configuredLevel : LogLevel.valueOf(name.toUpperCase(Locale.ROOT));
   }

@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a {@link BackupFile}. It reads the next page only when the socket has taken the last one,
+ * Sends a {@link BackupFormat}. It reads the next page only when the socket has taken the last one,
  * so a slow reader costs no memory. Confined to the API's event loop.
  */
 public final class BackupApi {
@@ -97,8 +97,8 @@ public final class BackupApi {
   private Future<byte[]> send(Context loop, Snapshot snapshot, HttpServerResponse response) {
     DiskState state = snapshot.state();
     var header =
-        new BackupFile.Header(
-            BackupFile.VERSION,
+        new BackupFormat.Header(
+            BackupFormat.VERSION,
             node,
             replicatedStore.epochMillis(),
             keptSince.get().allMillis(),
@@ -108,7 +108,7 @@ public final class BackupApi {
             state.runningMillis(),
             state.held(),
             state.expired());
-    return loop.executeBlocking(() -> new BackupFile.Writer(header), false)
+    return loop.executeBlocking(() -> new BackupFormat.Writer(header), false)
         .compose(file -> new Pages(loop, snapshot, file, response).send());
   }
 
@@ -119,7 +119,7 @@ public final class BackupApi {
   }
 
   private record Pages(
-      Context loop, Snapshot snapshot, BackupFile.Writer file, HttpServerResponse response) {
+      Context loop, Snapshot snapshot, BackupFormat.Writer file, HttpServerResponse response) {
     Future<byte[]> send() {
       Promise<byte[]> last = Promise.promise();
       sendRest(last);

@@ -7,7 +7,7 @@ import io.phial.common.FairShares;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventJournal;
-import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.ingress.BeatUrlParameters.InvalidParameterException;
 import io.phial.node.sockets.ConnectionLimit;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
@@ -58,7 +58,7 @@ final class EventStreams {
 
   /** Answers a request with the stream. */
   void open(HttpServerRequest request, Map<String, String> parameters, Rights rights)
-      throws Unreadable {
+      throws InvalidParameterException {
     EventFilter eventFilter = EventFilter.of(parameters, rights);
     Supplier<EventJournal.Start> start = start(request, parameters.get("after"), eventFilter);
     HttpServerResponse response = request.response();
@@ -115,7 +115,7 @@ final class EventStreams {
    */
   private Supplier<EventJournal.Start> start(
       HttpServerRequest request, @Nullable String after, EventFilter eventFilter)
-      throws Unreadable {
+      throws InvalidParameterException {
     String lastId = request.getHeader("last-event-id");
     if (lastId != null && !lastId.isEmpty()) {
       return () -> eventFilter.resume(journal, lastId);
@@ -124,7 +124,8 @@ final class EventStreams {
       return () -> eventFilter.start(journal);
     }
     if (!journal.isId(after)) {
-      throw new Unreadable("after", "an id of this stream, or 0 for all retained events", after);
+      throw new InvalidParameterException(
+          "after", "an id of this stream, or 0 for all retained events", after);
     }
     return () -> eventFilter.resume(journal, after);
   }

@@ -12,7 +12,7 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.config.ProbeSecrets;
 import io.phial.node.config.ProbeTarget;
 import io.phial.node.ingress.BeatUrlParameters;
-import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.ingress.BeatUrlParameters.InvalidParameterException;
 import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.limits.FairQueue;
 import io.phial.node.outbound.ProbeAllowList;
@@ -116,14 +116,14 @@ public final class ExpectationsApi {
 
   /** Adds the secrets to the parameters. They come as the body, because URLs get logged. */
   private static Future<Map<String, String>> withSecrets(
-      HttpServerRequest request, Map<String, String> parameters) throws Unreadable {
+      HttpServerRequest request, Map<String, String> parameters) throws InvalidParameterException {
     String length = request.getHeader("content-length");
     if (!Boolean.parseBoolean(parameters.get("with-secrets"))) {
       RequestGuard.refuseBody(request, "?min=2");
       return Future.succeededFuture(parameters);
     } else if (request.headers().contains("transfer-encoding")
         || (length != null && Long.parseLong(length) > ProbeSecrets.BYTES_MAX)) {
-      throw new Unreadable(ProbeSecrets.RULE + ", with a Content-Length");
+      throw new InvalidParameterException(ProbeSecrets.RULE + ", with a Content-Length");
     }
     return request
         .body()
@@ -152,7 +152,7 @@ public final class ExpectationsApi {
             callFirst(rights, isAsked ? confirmed.probe() : null, confirmed.fields())
                 .onComplete(called -> answers.json(request, 200, confirmed.fields()));
           });
-    } catch (Unreadable e) {
+    } catch (InvalidParameterException e) {
       answers.error(request, 400, String.valueOf(e.getMessage()));
     }
   }
@@ -173,7 +173,8 @@ public final class ExpectationsApi {
   }
 
   private Future<Outcome> store(
-      HttpServerRequest request, Map<String, String> parameters, Rights rights) throws Unreadable {
+      HttpServerRequest request, Map<String, String> parameters, Rights rights)
+      throws InvalidParameterException {
     // 122 random bits, in the form that some tools insist on.
     String secret = UUID.randomUUID().toString();
     String id = Objects.requireNonNull(parameters.get("id"));
@@ -187,7 +188,7 @@ public final class ExpectationsApi {
     try {
       wanted = Expectation.of(id, options).withSecretHash(Expectation.hashOf(secret));
     } catch (IllegalArgumentException e) {
-      throw new Unreadable(String.valueOf(e.getMessage()));
+      throw new InvalidParameterException(String.valueOf(e.getMessage()));
     }
     if (!rights.mayExpect(wanted.scope())) {
       return forbidden(wanted.id());
@@ -210,7 +211,7 @@ public final class ExpectationsApi {
     String refusal =
         wanted.probe() == null ? null : networks.refusal(wanted.probe().url().bareHost());
     if (refusal != null) {
-      throw new Unreadable(refusal);
+      throw new InvalidParameterException(refusal);
     }
     return table
         .put(

@@ -10,7 +10,7 @@ import io.phial.node.database.HistoryTable.Page;
 import io.phial.node.database.HistoryTable.Position;
 import io.phial.node.database.HistoryTable.Search;
 import io.phial.node.database.IdRanges;
-import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.ingress.BeatUrlParameters.InvalidParameterException;
 import io.phial.node.limits.FairQueue;
 import io.phial.node.replication.NotificationRows;
 import io.phial.node.replication.ReplicatedStore;
@@ -61,7 +61,8 @@ public final class HistoryApi {
   }
 
   /** Checks a request for {@code /v1/history}, and returns the work that answers it. */
-  Supplier<Future<Buffer>> list(Map<String, String> parameters, Rights rights) throws Unreadable {
+  Supplier<Future<Buffer>> list(Map<String, String> parameters, Rights rights)
+      throws InvalidParameterException {
     IdRanges wanted = subjects(parameters);
     IdRanges readable = wanted.and(IdRanges.ofPrefixes(rights.read()));
     Map<String, IdRanges> kinds = new LinkedHashMap<>();
@@ -106,7 +107,7 @@ public final class HistoryApi {
 
   /** Checks a request for {@code /v1/availability}, and returns the work that answers it. */
   Supplier<Future<Buffer>> availability(Map<String, String> parameters, Rights rights)
-      throws Unreadable {
+      throws InvalidParameterException {
     IdRanges clients = subjects(parameters).and(IdRanges.ofPrefixes(rights.read()));
     long nowMillis = replicatedStore.epochMillis();
     long toMillis = Math.min(nowMillis, time(parameters, "to", nowMillis));
@@ -174,11 +175,12 @@ public final class HistoryApi {
     return all.subList(Math.max(0, all.size() - LAST_VERDICTS), all.size());
   }
 
-  private static IdRanges subjects(Map<String, String> parameters) throws Unreadable {
+  private static IdRanges subjects(Map<String, String> parameters)
+      throws InvalidParameterException {
     String id = parameters.getOrDefault("subject", "");
     String prefix = parameters.getOrDefault("prefix", "");
     if (!id.isEmpty() && !prefix.isEmpty()) {
-      throw new Unreadable("give either subject or prefix, not both");
+      throw new InvalidParameterException("give either subject or prefix, not both");
     }
     return id.isEmpty() ? IdRanges.ofPrefixes(List.of(prefix)) : IdRanges.of(id);
   }
@@ -188,9 +190,9 @@ public final class HistoryApi {
   }
 
   /** An empty time has an empty answer, but swapped times are a mistake. */
-  private static void checkOrder(long fromMillis, long toMillis) throws Unreadable {
+  private static void checkOrder(long fromMillis, long toMillis) throws InvalidParameterException {
     if (fromMillis > toMillis) {
-      throw new Unreadable("from must not be later than to, or than the present");
+      throw new InvalidParameterException("from must not be later than to, or than the present");
     }
   }
 }

@@ -9,8 +9,8 @@ import io.phial.node.availability.UnknownPeriods;
 import io.phial.node.availability.UnknownPeriods.Gap;
 import io.phial.node.database.HistoryTable.Page;
 import io.phial.node.database.HistoryTable.Position;
-import io.phial.node.ingress.BeatUrlParameters.Unreadable;
-import io.phial.node.replication.RowDetails;
+import io.phial.node.ingress.BeatUrlParameters.InvalidParameterException;
+import io.phial.node.replication.RowJsonParser;
 import io.vertx.core.json.JsonObject;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -71,7 +71,7 @@ final class HistoryResponses {
   }
 
   /** Reads where an earlier answer said to go on. */
-  static Position position(String text) throws Unreadable {
+  static Position position(String text) throws InvalidParameterException {
     String[] parts = text.split("_", -1);
     try {
       if (parts.length == 3) {
@@ -81,7 +81,7 @@ final class HistoryResponses {
     } catch (NumberFormatException e) {
       // It gets the same answer as any other text.
     }
-    throw new Unreadable("after", "the next of the previous page", text);
+    throw new InvalidParameterException("after", "the next of the previous page", text);
   }
 
   private static Map<String, Object> entry(Row row) {
@@ -96,7 +96,7 @@ final class HistoryResponses {
       entry.put(text.kind().equals("run") ? "caller" : "author", text.author());
     }
     JsonObject details =
-        Objects.requireNonNullElse(RowDetails.read(row, it -> it), JsonObject.of());
+        Objects.requireNonNullElse(RowJsonParser.read(row, it -> it), JsonObject.of());
     for (String name : DETAILS) {
       Object value = details.getMap().get(name);
       if (value != null) {

@@ -14,7 +14,7 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.config.StartException;
 import io.phial.node.eventloop.DedicatedEventLoop;
 import io.phial.node.events.EventJournal;
-import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.ingress.BeatUrlParameters.InvalidParameterException;
 import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.ingress.udp.UdpIngress;
 import io.phial.node.limits.FairQueue;
@@ -179,7 +179,7 @@ public final class HttpApi {
         (request, parameters, rights) -> {
           String prefix = Objects.requireNonNull(parameters.get("id"));
           if (prefix.equals("*")) {
-            throw new Unreadable("give a prefix such as shop/, not *");
+            throw new InvalidParameterException("give a prefix such as shop/, not *");
           }
           ExpectationsApi.answer(
               answers,
@@ -200,11 +200,11 @@ public final class HttpApi {
         (request, parameters, rights) -> {
           String id = Objects.requireNonNull(parameters.get("id"));
           if (EjectionLimiter.groupOf(id).isEmpty()) {
-            throw new Unreadable("id", "GROUP/NAME", id);
+            throw new InvalidParameterException("id", "GROUP/NAME", id);
           }
           String word = parameters.get("state");
           if (word == null) {
-            throw new Unreadable("state is required");
+            throw new InvalidParameterException("state is required");
           }
           var state = EjectionLimiter.State.valueOf(word.toUpperCase(Locale.ROOT));
           json(

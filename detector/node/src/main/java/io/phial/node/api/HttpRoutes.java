@@ -8,7 +8,7 @@ import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.SignIn;
-import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.ingress.BeatUrlParameters.InvalidParameterException;
 import io.phial.node.ingress.ConnectionGuard;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.replication.NotDurableException;
@@ -56,7 +56,7 @@ final class HttpRoutes {
   @FunctionalInterface
   interface Action {
     void handle(HttpServerRequest request, Map<String, String> parameters, Rights rights)
-        throws Unreadable;
+        throws InvalidParameterException;
   }
 
   /** Answers a request whose parameters are invalid. The id is as it was sent, or empty. */
@@ -309,7 +309,7 @@ final class HttpRoutes {
             }
             try {
               act(request, validator.validate(id, request.query()), rights, required, action);
-            } catch (Unreadable e) {
+            } catch (InvalidParameterException e) {
               handlers.refusal().handle(request, id, String.valueOf(e.getMessage()));
             }
           });
@@ -336,7 +336,7 @@ final class HttpRoutes {
       Rights rights,
       RequiredRight required,
       Action action)
-      throws Unreadable {
+      throws InvalidParameterException {
     String id = parameters.get("id");
     String prefixes = parameters.get("prefix");
     if (id != null && required == RequiredRight.BEAT && !rights.mayBeat(id)) {

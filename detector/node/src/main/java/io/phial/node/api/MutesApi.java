@@ -5,7 +5,7 @@ import io.phial.node.admin.Mutes.Mute;
 import io.phial.node.api.ExpectationsApi.Outcome;
 import io.phial.node.auth.Rights;
 import io.phial.node.ingress.BeatUrlParameters;
-import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.ingress.BeatUrlParameters.InvalidParameterException;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
 import java.time.Instant;
@@ -44,7 +44,8 @@ final class MutesApi {
   }
 
   private Future<Outcome> mute(
-      HttpServerRequest request, Map<String, String> parameters, Rights rights) throws Unreadable {
+      HttpServerRequest request, Map<String, String> parameters, Rights rights)
+      throws InvalidParameterException {
     RequestGuard.refuseBody(request, "?for=2h");
     long millis = BeatUrlParameters.millis("for", parameters.get("for"), "7d");
     String reason = parameters.getOrDefault("reason", "");
@@ -52,7 +53,7 @@ final class MutesApi {
     long fromMillis = Long.parseLong(parameters.getOrDefault("from", "0"));
     if (fromMillis != 0
         && (fromMillis + millis <= nowMillis || fromMillis - nowMillis > AHEAD_MILLIS_MAX)) {
-      throw new Unreadable(
+      throw new InvalidParameterException(
           "from must be at most "
               + TimeUnit.MILLISECONDS.toDays(AHEAD_MILLIS_MAX)
               + " days ahead, and the mute must end in the future");

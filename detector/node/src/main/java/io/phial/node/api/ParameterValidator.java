@@ -2,7 +2,7 @@ package io.phial.node.api;
 
 import io.phial.node.api.OpenApiDocument.Operation;
 import io.phial.node.ingress.BeatUrlParameters;
-import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.ingress.BeatUrlParameters.InvalidParameterException;
 import io.phial.protocol.ClientIds;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -57,7 +57,7 @@ final class ParameterValidator {
    * @param id the id in the path, still percent-encoded; empty if the path has none
    * @param query the text after the question mark, or null
    */
-  Map<String, String> validate(String id, @Nullable String query) throws Unreadable {
+  Map<String, String> validate(String id, @Nullable String query) throws InvalidParameterException {
     Map<String, String> known = validQueries.get(query);
     if (known == null) {
       known = read(query);
@@ -74,12 +74,13 @@ final class ParameterValidator {
     return values;
   }
 
-  private Map<String, String> read(@Nullable String query) throws Unreadable {
+  private Map<String, String> read(@Nullable String query) throws InvalidParameterException {
     Map<String, String> values = new HashMap<>(2);
     for (var texts : BeatUrlParameters.lists(query, queryNames, itemsMax.keySet()).entrySet()) {
       String name = texts.getKey();
       if (texts.getValue().size() > itemsMax.getOrDefault(name, 1)) {
-        throw new Unreadable(name + " must be given at most " + itemsMax.get(name) + " times");
+        throw new InvalidParameterException(
+            name + " must be given at most " + itemsMax.get(name) + " times");
       }
       for (String text : texts.getValue()) {
         values.merge(
@@ -135,13 +136,13 @@ final class ParameterValidator {
       };
     }
 
-    String check(String given) throws Unreadable {
+    String check(String given) throws InvalidParameterException {
       String text = given;
       for (String word : words) {
         text = word.equalsIgnoreCase(given) ? word : text;
       }
       if (!isValid.test(text)) {
-        throw new Unreadable(name, allowed, given);
+        throw new InvalidParameterException(name, allowed, given);
       }
       return isInteger ? Long.toString(Long.parseLong(text)) : text;
     }

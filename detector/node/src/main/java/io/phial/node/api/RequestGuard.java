@@ -5,7 +5,7 @@ import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.SignIn;
-import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.ingress.BeatUrlParameters.InvalidParameterException;
 import io.phial.node.logging.RateLimitedLog;
 import io.phial.node.sockets.ConnectionCloser;
 import io.vertx.core.Future;
@@ -159,10 +159,12 @@ final class RequestGuard {
   }
 
   /** Throws if the request has a body, whose parameters would otherwise be ignored. */
-  static void refuseBody(HttpServerRequest request, String example) throws Unreadable {
+  static void refuseBody(HttpServerRequest request, String example)
+      throws InvalidParameterException {
     String length = request.getHeader("content-length");
     if (length != null && !length.equals("0")) {
-      throw new Unreadable("give the parameters in the URL, as " + example + ", and send no body");
+      throw new InvalidParameterException(
+          "give the parameters in the URL, as " + example + ", and send no body");
     }
   }
 

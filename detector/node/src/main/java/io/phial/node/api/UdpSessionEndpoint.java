@@ -6,7 +6,7 @@ import io.phial.core.spec.ClientSpec;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
 import io.phial.node.ingress.BeatUrlParameters;
-import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.ingress.BeatUrlParameters.InvalidParameterException;
 import io.phial.node.ingress.IngressCounters;
 import io.phial.node.ingress.udp.SessionIssuer;
 import io.phial.node.ingress.udp.UdpIngress;
@@ -40,14 +40,15 @@ final class UdpSessionEndpoint {
   }
 
   void take(HttpServerRequest request, Map<String, String> parameters, Rights rights)
-      throws Unreadable {
+      throws InvalidParameterException {
     if (udp.isOff()) {
-      throw new Unreadable("this node's udp.port is off; send beats over TCP or HTTP");
+      throw new InvalidParameterException(
+          "this node's udp.port is off; send beats over TCP or HTTP");
     }
     Hello hello = hello(parameters);
     String tooLong = issuer.ceilingProblem(hello);
     if (tooLong != null) {
-      throw new Unreadable(tooLong);
+      throw new InvalidParameterException(tooLong);
     }
     SocketAddress sender = request.connection().remoteAddress();
     String address = NetUtil.toSocketAddressString(sender.hostAddress(), sender.port());
@@ -60,15 +61,16 @@ final class UdpSessionEndpoint {
     }
   }
 
-  private static Hello hello(Map<String, String> parameters) throws Unreadable {
+  private static Hello hello(Map<String, String> parameters) throws InvalidParameterException {
     String id = BeatUrlParameters.id(parameters.getOrDefault("id", ""));
     if (!ClientIds.isAsciiWord(id)) {
-      throw new Unreadable(ClientIds.ASCII_WORD_RULE);
+      throw new InvalidParameterException(ClientIds.ASCII_WORD_RULE);
     }
     ClientSpec spec = BeatUrlParameters.spec(id, Transport.UDP, parameters);
     long millis = spec.intervalNanos() / 1_000_000;
     if (!ClientIds.isInterval(millis)) {
-      throw new Unreadable("interval", "10ms to 24h", String.valueOf(parameters.get("interval")));
+      throw new InvalidParameterException(
+          "interval", "10ms to 24h", String.valueOf(parameters.get("interval")));
     }
     return new Hello(
         0, 0, spec.incarnation(), (int) millis, id, BeatUrlParameters.usage(parameters));

@@ -2,7 +2,7 @@ package io.phial.node.api;
 
 import io.phial.core.record.LastVerdict;
 import io.phial.core.replication.Row;
-import io.phial.node.replication.RowDetails;
+import io.phial.node.replication.RowJsonParser;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +22,7 @@ public record VerdictJson(long at, String verdict, String evidence, String reaso
 
   /** Returns null if the row is unreadable. */
   static @Nullable VerdictJson of(Row row) {
-    return RowDetails.read(
+    return RowJsonParser.read(
         row,
         details ->
             new VerdictJson(

@@ -5,7 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.node.config.AuthSettings;
 import io.phial.node.sockets.AdmissionBacklog;
-import io.phial.node.sockets.ClientAuthorities;
+import io.phial.node.sockets.ClientCertificateAuthorities;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /** The authenticator of a node that has signing keys or a client CA. Thread-safe. */
 public final class AccessControl implements Authenticator {
   private final Vertx vertx;
-  private final ClientAuthorities authorities;
+  private final ClientCertificateAuthorities authorities;
   private final List<KeySource> sources;
   private final TokenVerifier tokens;
   private final Counter invalid;
@@ -34,7 +34,7 @@ public final class AccessControl implements Authenticator {
   /** Reads no keys before {@link #start}. */
   public AccessControl(Vertx vertx, AuthSettings settings, MeterRegistry meters) {
     this.vertx = vertx;
-    authorities = ClientAuthorities.of(vertx);
+    authorities = ClientCertificateAuthorities.of(vertx);
     sources = KeySource.all(vertx, settings, meters);
     tokens = new TokenVerifier(sources, AdmissionBacklog.of(vertx), isRevoked, meters);
     invalid = meters.counter("phial.auth.failures", "reason", "invalid");

@@ -3,7 +3,7 @@ package io.phial.node.auth;
 import io.phial.common.Secret;
 import io.phial.core.replication.Row;
 import io.phial.node.replication.ReplicatedStore;
-import io.phial.node.replication.RowDetails;
+import io.phial.node.replication.RowJsonParser;
 import io.phial.node.replication.StorageQuota;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -97,7 +97,7 @@ final class BrowserSessions {
   @Nullable Session find(String cookie) {
     Matcher parts = COOKIE.matcher(cookie);
     Row fact = parts.matches() ? replicatedStore.present(KIND, parts.group(1)) : null;
-    JsonObject details = fact == null ? null : RowDetails.read(fact, it -> it);
+    JsonObject details = fact == null ? null : RowJsonParser.read(fact, it -> it);
     if (details == null) {
       return null;
     }

@@ -1,6 +1,6 @@
 package io.phial.node.auth;
 
-import io.phial.node.sockets.ClientAuthorities;
+import io.phial.node.sockets.ClientCertificateAuthorities;
 import io.phial.protocol.ClientIds;
 import java.net.URI;
 import java.security.cert.CertificateException;
@@ -28,7 +28,8 @@ final class CertificateRights {
   private CertificateRights() {}
 
   /** Returns rights that hold while one of the CAs vouches for the peer. */
-  static Rights of(SSLSession session, ClientAuthorities authorities, Predicate<String> isRevoked) {
+  static Rights of(
+      SSLSession session, ClientCertificateAuthorities authorities, Predicate<String> isRevoked) {
     try {
       var certificate = (X509Certificate) session.getPeerCertificates()[0];
       String id = Rights.Credential.idOf(certificate.getTBSCertificate());

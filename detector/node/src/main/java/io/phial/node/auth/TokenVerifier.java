@@ -55,7 +55,7 @@ final class TokenVerifier {
   private final List<KeySource> sources;
   private final Counter checks;
   private final Predicate<String> isRevoked;
-  private final SignatureQueue queue;
+  private final VerificationQueue queue;
   private final Semaphore awaitingKeys = new Semaphore(AWAITING_KEYS_MAX);
 
   // Separate from the cache, so that forged tokens evict nothing.
@@ -74,7 +74,7 @@ final class TokenVerifier {
       Predicate<String> isRevoked,
       MeterRegistry meters) {
     this.isRevoked = isRevoked;
-    queue = new SignatureQueue(Runtime.getRuntime().maxMemory() / 32, backlog);
+    queue = new VerificationQueue(Runtime.getRuntime().maxMemory() / 32, backlog);
     this.sources = sources;
     checks = meters.counter("phial.auth.token.checks");
   }
@@ -149,7 +149,7 @@ final class TokenVerifier {
       return CompletableFuture.failedFuture(unknown);
     }
     if (!awaitingKeys.tryAcquire()) {
-      return CompletableFuture.failedFuture(SignatureQueue.busy());
+      return CompletableFuture.failedFuture(VerificationQueue.busy());
     }
     return CompletableFuture.allOf(reloads)
         .completeOnTimeout(null, KeyLocation.TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)

@@ -5,7 +5,7 @@ import io.phial.core.replication.ReplicationLane;
 import io.phial.core.replication.Row;
 import io.phial.node.database.HistoryReader;
 import io.phial.node.replication.ReplicatedStore;
-import io.phial.node.replication.RowDetails;
+import io.phial.node.replication.RowJsonParser;
 import io.vertx.core.json.JsonObject;
 import java.util.Collections;
 import java.util.List;
@@ -43,7 +43,7 @@ public final class FailedCheckRows {
     NavigableMap<Long, Long> checks = new TreeMap<>();
     for (Row row : timeline.failedChecks()) {
       var unused =
-          RowDetails.read(
+          RowJsonParser.read(
               row,
               details -> {
                 for (Object after : details.getJsonArray("afterMs")) {

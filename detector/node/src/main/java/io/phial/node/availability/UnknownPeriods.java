@@ -1,7 +1,7 @@
 package io.phial.node.availability;
 
 import io.phial.core.replication.Row;
-import io.phial.node.replication.RowDetails;
+import io.phial.node.replication.RowJsonParser;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -89,7 +89,7 @@ public final class UnknownPeriods {
     } else if (!state.equals(UptimeRecorder.BLIND)) {
       return state.equals(UptimeRecorder.LOST) ? Claim.LOST : null;
     }
-    return switch (String.valueOf(RowDetails.<String>read(row, it -> it.getString("cause")))) {
+    return switch (String.valueOf(RowJsonParser.<String>read(row, it -> it.getString("cause")))) {
       case "STALL", "IMPAIRED", "PARTITION", "CATCHING_UP" -> Claim.OUT;
       // These clients get the verdict UNKNOWN, and no other is affected.
       case "BROKER_AWAY", "NOT_PROBED" -> null;

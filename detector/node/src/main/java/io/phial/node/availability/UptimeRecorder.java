@@ -9,7 +9,7 @@ import io.phial.core.replication.Row;
 import io.phial.core.shard.Shard;
 import io.phial.node.database.HistoryReader;
 import io.phial.node.replication.ReplicatedStore;
-import io.phial.node.replication.RowDetails;
+import io.phial.node.replication.RowJsonParser;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -125,7 +125,7 @@ public final class UptimeRecorder {
   }
 
   static @Nullable Long sinceMillis(Row row) {
-    return RowDetails.read(row, details -> details.getLong("since"));
+    return RowJsonParser.read(row, details -> details.getLong("since"));
   }
 
   /** Writes the start, and begins to record. */

@@ -1,7 +1,7 @@
 package io.phial.node.cli;
 
 import io.phial.core.replication.Row;
-import io.phial.node.api.BackupFile;
+import io.phial.node.api.BackupFormat;
 import io.phial.node.config.ProbeSecrets;
 import io.phial.node.replication.JobStore;
 import io.phial.node.replication.StorageQuota;
@@ -83,7 +83,7 @@ final class BackupCommand extends QueryCommand {
 
   /** Reads the whole file as a restore would, because a proxy may end a broken answer properly. */
   private JsonFields check(Path saved) throws IOException {
-    try (BackupFile.Reader backup = BackupFile.Reader.open(saved)) {
+    try (BackupFormat.Reader backup = BackupFormat.Reader.open(saved)) {
       Map<String, Long> secrets = new HashMap<>();
       for (Row row = backup.next(); row != null; row = backup.next()) {
         secrets.merge(row.isRemoval() ? "" : secretOf(row.text()), 1L, Long::sum);

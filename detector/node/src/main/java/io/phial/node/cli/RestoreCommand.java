@@ -1,7 +1,7 @@
 package io.phial.node.cli;
 
 import io.phial.core.replication.DiskState;
-import io.phial.node.api.BackupFile;
+import io.phial.node.api.BackupFormat;
 import io.phial.node.database.DatabaseRestore;
 import io.phial.node.database.RetentionWatermarks;
 import java.io.IOException;
@@ -37,8 +37,8 @@ final class RestoreCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    try (BackupFile.Reader backup = BackupFile.Reader.open(file)) {
-      BackupFile.Header from = backup.header();
+    try (BackupFormat.Reader backup = BackupFormat.Reader.open(file)) {
+      BackupFormat.Header from = backup.header();
       var state =
           new DiskState(
               from.clock(),
@@ -68,7 +68,7 @@ final class RestoreCommand implements Callable<Integer> {
     return Main.OK;
   }
 
-  static void warnIfPartial(BackupFile.Header header, CommandSpec command) {
+  static void warnIfPartial(BackupFormat.Header header, CommandSpec command) {
     if (header.partial()) {
       command
           .commandLine()

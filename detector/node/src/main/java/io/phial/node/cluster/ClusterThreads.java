@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * @param records writes timings one batch at a time; separate so that overload cannot stop it
  * @param scan reads of timings; tightly bounded, because they block while a member hangs
  * @param renewal slow re-encryption during key rotation
- * @param life opens and closes sessions in order; may block for the start timeout
+ * @param lifecycle opens and closes sessions in order; may block for the start timeout
  * @param control evictions; separate because they unblock the other threads
  * @param timer retries and probes
  */
@@ -30,7 +30,7 @@ record ClusterThreads(
     ExecutorService records,
     ExecutorService scan,
     ExecutorService renewal,
-    ExecutorService life,
+    ExecutorService lifecycle,
     ExecutorService control,
     ScheduledExecutorService timer) {
 
@@ -82,7 +82,7 @@ record ClusterThreads(
   }
 
   void shutdown() {
-    List.of(worker, records, scan, renewal, life, control, timer)
+    List.of(worker, records, scan, renewal, lifecycle, control, timer)
         .forEach(ExecutorService::shutdown);
   }
 }

@@ -109,7 +109,8 @@ public final class HazelcastCluster implements ViewStore {
     this.seal = new ClusterSeal(options.clusterName(), options.advertisedAddress(), keys, meters);
     this.handlers = new BusHandlers(vertx);
     this.hints = new ViewChangeNotifier(handlers);
-    this.bus = new ClusterBus(options.nodeId(), handlers, meters, threads.worker(), () -> link);
+    this.bus =
+        new HazelcastNodeBus(options.nodeId(), handlers, meters, threads.worker(), () -> link);
     this.operations = new HazelcastInvoker(options, meters, threads.worker(), this::joined);
     this.probe = new ViewEpochPoller(operations);
     this.renewal = new ValueResealer(seal, meters, threads, this::joined);
@@ -136,7 +137,7 @@ public final class HazelcastCluster implements ViewStore {
   private CompletableFuture<Void> onLifecycleThread(String what, Duration timeout, Runnable step) {
     try {
       return FutureAdapters.within(
-          what, timeout, CompletableFuture.runAsync(step, threads.life()), threads.worker());
+          what, timeout, CompletableFuture.runAsync(step, threads.lifecycle()), threads.worker());
     } catch (RejectedExecutionException e) {
       return CompletableFuture.failedFuture(ClusterException.away(what));
     }

@@ -43,7 +43,7 @@ final class HazelcastSession {
   private final Cluster cluster;
   private final IMap<String, byte[]> timings;
   private @Nullable Vertx vertx;
-  private @Nullable HazelcastBus bus;
+  private @Nullable ClusteredEventBus bus;
   private volatile boolean closing;
   private volatile boolean merging;
 
@@ -108,7 +108,7 @@ final class HazelcastSession {
               "event bus on hazelcast.bus-port " + options.busPort(),
               seconds,
               builder.buildClustered());
-      bus = new HazelcastBus(manager.getNodeId(), vertx, seal.bus(), handlers, meters);
+      bus = new ClusteredEventBus(manager.getNodeId(), vertx, seal.bus(), handlers, meters);
       await("event bus consumers", seconds, bus.open());
     } catch (RuntimeException e) {
       abandon();
@@ -175,7 +175,7 @@ final class HazelcastSession {
     return hazelcast;
   }
 
-  @Nullable HazelcastBus bus() {
+  @Nullable ClusteredEventBus bus() {
     return bus;
   }
 

@@ -33,7 +33,7 @@ public final class SingleNodeCluster implements ViewStore {
   public SingleNodeCluster(String nodeId, Vertx vertx, MeterRegistry registry) {
     this.meters = new ClusterMeters(registry);
     BusHandlers handlers = new BusHandlers(vertx);
-    this.bus = new ClusterBus(nodeId, handlers, meters, Runnable::run, null);
+    this.bus = new HazelcastNodeBus(nodeId, handlers, meters, Runnable::run, null);
     this.hints = new ViewChangeNotifier(handlers);
     meters.gauge("members", this::members);
     meters.gauge("usable", () -> running ? 1 : 0);

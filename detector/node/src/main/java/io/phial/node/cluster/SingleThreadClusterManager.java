@@ -43,7 +43,8 @@ final class SingleThreadClusterManager extends HazelcastClusterManager {
   /** Reads the node from the address, which names it. */
   @Override
   public void getRegistrations(String address, Completable<List<RegistrationInfo>> promise) {
-    promise.succeed(List.of(new RegistrationInfo(HazelcastBus.sessionIdOf(address), 0, false)));
+    promise.succeed(
+        List.of(new RegistrationInfo(ClusteredEventBus.sessionIdOf(address), 0, false)));
   }
 
   /** Reads the member list, unless the node's port was still unknown when it joined. */

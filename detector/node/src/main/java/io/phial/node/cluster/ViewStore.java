@@ -1,7 +1,7 @@
 package io.phial.node.cluster;
 
 import io.phial.core.placement.View;
-import io.phial.node.replication.TimingStore;
+import io.phial.node.replication.ServiceTimingStore;
 import io.vertx.core.Future;
 import java.util.Optional;
 import java.util.Set;
@@ -13,7 +13,7 @@ import java.util.Set;
  * <p>Thread-safe and non-blocking. Futures complete within the operation timeout, on the caller's
  * Vert.x context if there is one. They fail while the view store is unavailable.
  */
-public interface ViewStore extends TimingStore {
+public interface ViewStore extends ServiceTimingStore {
   /** Returned by {@link #viewEpoch} before the first poll and after a failed one. */
   long EPOCH_UNKNOWN = -1;
 

@@ -1,6 +1,6 @@
 package io.phial.node.database;
 
-import io.phial.common.Quota;
+import io.phial.common.UsageCounts;
 import io.phial.node.replication.StorageQuota;
 import io.phial.protocol.ClientIds;
 import java.nio.file.Path;
@@ -144,8 +144,8 @@ public final class HistoryPruner {
   private final Map<Selection, Entry> done = new HashMap<>();
 
   // The bytes of each tenant's rows up to a rowid, and those of its verdicts among them.
-  private Quota all = new Quota();
-  private Quota verdicts = new Quota();
+  private UsageCounts all = new UsageCounts();
+  private UsageCounts verdicts = new UsageCounts();
   private long countedRowid;
 
   private long rewoundMillis;
@@ -213,8 +213,8 @@ public final class HistoryPruner {
 
   private void rewind() {
     done.clear();
-    all = new Quota();
-    verdicts = new Quota();
+    all = new UsageCounts();
+    verdicts = new UsageCounts();
     countedRowid = 0;
   }
 

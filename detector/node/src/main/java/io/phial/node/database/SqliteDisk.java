@@ -7,7 +7,7 @@ import io.phial.core.replication.RowBatch;
 import io.phial.core.replication.SequenceRange;
 import io.phial.node.replication.Disk;
 import io.phial.node.replication.ServiceStatePage;
-import io.phial.node.replication.TimingStore;
+import io.phial.node.replication.ServiceTimingStore;
 import io.vertx.core.Future;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * services}, {@code timings}, {@code spans} and {@code process}. Thread-safe; no method blocks.
  * Results complete on the caller's context.
  */
-public final class SqliteDisk implements Disk, TimingStore {
+public final class SqliteDisk implements Disk, ServiceTimingStore {
   /** About what the facts need, on the disk and in the heap. */
   static final String FACT_BYTES =
       "SELECT total(350 + length(subject) + length(details) + length(author)) FROM facts";

@@ -1,7 +1,7 @@
 package io.phial.node.events;
 
 import io.phial.core.replication.Row;
-import io.phial.node.replication.RowDetails;
+import io.phial.node.replication.RowJsonParser;
 import io.vertx.core.json.JsonObject;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +33,7 @@ final class EventRowCodec {
 
   /** Returns null if the row is unreadable. */
   static @Nullable VerdictEvent event(Row row) {
-    return RowDetails.read(
+    return RowJsonParser.read(
         row,
         details ->
             new VerdictEvent(

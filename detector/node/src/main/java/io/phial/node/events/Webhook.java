@@ -7,7 +7,7 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Url;
 import io.phial.node.outbound.ReceiverClient;
 import io.phial.node.replication.ReplicatedStore;
-import io.phial.node.replication.RowDetails;
+import io.phial.node.replication.RowJsonParser;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -151,7 +151,7 @@ public final class Webhook {
               // Without a position, the receiver may be new, or all disks were lost.
               Row fact = replicatedStore.present(KIND, markName);
               String last =
-                  fact == null ? null : RowDetails.read(fact, it -> it.getString("after"));
+                  fact == null ? null : RowJsonParser.read(fact, it -> it.getString("after"));
               EventJournal.Start start = journal.after(last == null ? "" : last);
               position = start.position();
               missedBefore = start.missed();

@@ -9,7 +9,7 @@ import io.phial.membership.net.GossipLoop;
 import io.phial.membership.net.MisconfigurationReport;
 import io.phial.membership.net.MisconfigurationReport.Cause;
 import io.phial.membership.wire.CurrentKeyRing;
-import io.phial.membership.wire.GossipBandwidthLimit.Share;
+import io.phial.membership.wire.GossipBandwidthLimit.TrafficClass;
 import io.phial.membership.wire.SealKind;
 import io.phial.node.metrics.Counters;
 import java.util.function.LongSupplier;
@@ -39,7 +39,7 @@ final class GossipMeters extends Counters {
     for (Kind kind : Kind.values()) {
       total("gossip.frames.dropped", () -> counts.countDropped(kind), "reason", tag(kind));
     }
-    for (Share share : Share.values()) {
+    for (TrafficClass share : TrafficClass.values()) {
       total("gossip.frames.withheld", () -> counts.countWithheld(share), "share", tag(share));
     }
     for (PeerState state : PeerState.values()) {

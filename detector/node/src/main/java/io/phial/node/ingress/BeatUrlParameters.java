@@ -53,17 +53,17 @@ public final class BeatUrlParameters {
   private BeatUrlParameters() {}
 
   /** Signals invalid client input. The message is sent to the client. */
-  public static final class Unreadable extends Exception {
+  public static final class InvalidParameterException extends Exception {
     private static final long serialVersionUID = 1L;
 
     /** Creates an exception with a message for the client. */
-    public Unreadable(String message) {
+    public InvalidParameterException(String message) {
       // No stack trace: bad input is expected and may be frequent.
       super(message, null, false, false);
     }
 
     /** Creates an exception that names a parameter, its allowed values and the value given. */
-    public Unreadable(String name, String allowed, String given) {
+    public InvalidParameterException(String name, String allowed, String given) {
       this(name + " must be " + allowed + was(given));
     }
   }
@@ -78,7 +78,7 @@ public final class BeatUrlParameters {
    * @param known the allowed parameter names
    */
   public static Map<String, String> parameters(@Nullable String query, Set<String> known)
-      throws Unreadable {
+      throws InvalidParameterException {
     Map<String, String> found = new HashMap<>();
     lists(query, known, Set.of()).forEach((name, values) -> found.put(name, values.get(0)));
     return found;
@@ -86,16 +86,17 @@ public final class BeatUrlParameters {
 
   /** Like {@link #parameters}, but some names may occur several times. */
   public static Map<String, List<String>> lists(
-      @Nullable String query, Set<String> known, Set<String> repeatable) throws Unreadable {
+      @Nullable String query, Set<String> known, Set<String> repeatable)
+      throws InvalidParameterException {
     var found = decoded("query", query == null ? "" : query, BeatUrlParameters::split);
     for (Map.Entry<String, List<String>> given : found.entrySet()) {
       String name = given.getKey();
       if (!known.contains(name)) {
-        throw new Unreadable(
+        throw new InvalidParameterException(
             "parameter", known.isEmpty() ? "absent" : "one of " + String.join(", ", known), name);
       }
       if (given.getValue().size() > 1 && !repeatable.contains(name)) {
-        throw new Unreadable(name, "given once", "given again");
+        throw new InvalidParameterException(name, "given once", "given again");
       }
     }
     return found;
@@ -111,15 +112,15 @@ public final class BeatUrlParameters {
   }
 
   /** Decodes a path parameter, in which a plus sign is not a space. */
-  public static String segment(String name, String encoded) throws Unreadable {
+  public static String segment(String name, String encoded) throws InvalidParameterException {
     return decoded(
         name, encoded, text -> QueryStringDecoder.decodeComponent(text.replace("+", "%2B")));
   }
 
   /** Returns the decoded id if a client may choose it. */
-  public static String id(String id) throws Unreadable {
+  public static String id(String id) throws InvalidParameterException {
     if (!ClientIds.isValid(id)) {
-      throw new Unreadable("id " + ClientIds.problem(id));
+      throw new InvalidParameterException("id " + ClientIds.problem(id));
     }
     return id;
   }
@@ -130,7 +131,7 @@ public final class BeatUrlParameters {
    * @param id an already validated id
    */
   public static ClientSpec spec(String id, Transport transport, Map<String, String> parameters)
-      throws Unreadable {
+      throws InvalidParameterException {
     return new ClientSpec(
         id,
         0,
@@ -148,17 +149,17 @@ public final class BeatUrlParameters {
   /** Builds the step of a run, without a payload. It is a success unless it says otherwise. */
   public static Report.Run run(
       ClientSpec client, Map<String, String> parameters, Caller caller, ClientProfiles profiles)
-      throws Unreadable {
+      throws InvalidParameterException {
     String exit = parameters.getOrDefault("exit", "0");
     String failure = parameters.get("failure");
     String start = parameters.get("run");
     if (!exit.matches("[0-9]{1,3}") || Integer.parseInt(exit) > 255) {
-      throw new Unreadable("exit", "0 to 255", exit);
+      throw new InvalidParameterException("exit", "0 to 255", exit);
     } else if (start != null
         && (!start.equals("start") || failure != null || parameters.containsKey("exit"))) {
-      throw new Unreadable("run must be start, without exit or failure");
+      throw new InvalidParameterException("run must be start, without exit or failure");
     } else if (parameters.containsKey("quiet")) {
-      throw new Unreadable("quiet does not work with the parameters of a run");
+      throw new InvalidParameterException("quiet does not work with the parameters of a run");
     }
     ClientTraits usage = usage(parameters);
     ClientSpec spec;
@@ -174,11 +175,11 @@ public final class BeatUrlParameters {
                       usage.graceMillis() * 1_000_000,
                       millis("max-run", parameters.get("max-run"), "31d") * 1_000_000));
     } catch (IllegalArgumentException e) {
-      throw new Unreadable(String.valueOf(e.getMessage()));
+      throw new InvalidParameterException(String.valueOf(e.getMessage()));
     }
     String tooLong = profiles.scheduleProblem(spec);
     if (tooLong != null) {
-      throw new Unreadable(tooLong);
+      throw new InvalidParameterException(tooLong);
     }
     int exitCode = Integer.parseInt(exit);
     Step end = exitCode != 0 || failure != null ? Step.FAILURE : Step.SUCCESS;
@@ -188,13 +189,15 @@ public final class BeatUrlParameters {
   }
 
   /** Parses the parameters profile, mode, nat, grace, zone, machine and address. */
-  public static ClientTraits usage(Map<String, String> parameters) throws Unreadable {
+  public static ClientTraits usage(Map<String, String> parameters)
+      throws InvalidParameterException {
     ClientTraits usage = ClientTraits.NONE;
     for (Map.Entry<String, String> entry : parameters.entrySet()) {
       if (ClientTraitsText.isKey(entry.getKey())) {
         ClientTraits said = ClientTraitsText.parse(entry.getKey(), entry.getValue());
         if (said == null) {
-          throw new Unreadable(ClientTraitsText.bound(entry.getKey()) + was(entry.getValue()));
+          throw new InvalidParameterException(
+              ClientTraitsText.bound(entry.getKey()) + was(entry.getValue()));
         }
         usage = said.after(usage);
       }
@@ -203,23 +206,25 @@ public final class BeatUrlParameters {
   }
 
   /** Parses an interval such as 5s or 2h30m. Returns 0 for null. */
-  public static long intervalMillis(@Nullable String text) throws Unreadable {
+  public static long intervalMillis(@Nullable String text) throws InvalidParameterException {
     return millis("interval", text, "31d");
   }
 
   /** Parses a quiet period, which has the format of an interval. Returns 0 for null. */
-  public static int silenceMillis(@Nullable String text) throws Unreadable {
+  public static int silenceMillis(@Nullable String text) throws InvalidParameterException {
     return (int) millis("quiet", text, "24h");
   }
 
   /** Parses a duration from 10 ms to the longest. Returns 0 for null. */
-  public static long millis(String name, @Nullable String text, String longest) throws Unreadable {
+  public static long millis(String name, @Nullable String text, String longest)
+      throws InvalidParameterException {
     if (text == null) {
       return 0;
     }
     long millis = parsedMillis(text);
     if (millis < ClientIds.INTERVAL_MILLIS_MIN || millis > parsedMillis(longest)) {
-      throw new Unreadable(name, "10ms to " + longest + " (such as 500ms or 2h30m)", text);
+      throw new InvalidParameterException(
+          name, "10ms to " + longest + " (such as 500ms or 2h30m)", text);
     }
     return millis;
   }
@@ -231,28 +236,28 @@ public final class BeatUrlParameters {
     return DURATIONS.computeIfAbsent(text, BeatLine::millis);
   }
 
-  private static long incarnation(@Nullable String text) throws Unreadable {
+  private static long incarnation(@Nullable String text) throws InvalidParameterException {
     if (text == null) {
       return 0;
     }
     if (!text.matches("[0-9]{1,18}")) {
-      throw new Unreadable("incarnation must be 1 to 18 digits");
+      throw new InvalidParameterException("incarnation must be 1 to 18 digits");
     }
     return Long.parseLong(text);
   }
 
   private static <T> T decoded(String name, String encoded, Function<String, T> decoder)
-      throws Unreadable {
+      throws InvalidParameterException {
     // Raw bytes arrive as Latin-1 and would register a garbled id.
     for (int i = 0; i < encoded.length(); i++) {
       if (encoded.charAt(i) >= 0x80) {
-        throw new Unreadable(name, "percent-encoded UTF-8", encoded);
+        throw new InvalidParameterException(name, "percent-encoded UTF-8", encoded);
       }
     }
     try {
       return decoder.apply(encoded);
     } catch (IllegalArgumentException e) {
-      throw new Unreadable(name, "percent-encoded UTF-8", encoded);
+      throw new InvalidParameterException(name, "percent-encoded UTF-8", encoded);
     }
   }
 }

@@ -151,11 +151,12 @@ public final class ClientProfiles {
   }
 
   /** Parses an announced silence, and refuses one that the profile does not allow. */
-  public int quietMillis(String profile, String duration) throws BeatUrlParameters.Unreadable {
+  public int quietMillis(String profile, String duration)
+      throws BeatUrlParameters.InvalidParameterException {
     int millis = BeatUrlParameters.silenceMillis(duration);
     String tooLong = quietProblem(profile, millis);
     if (tooLong != null) {
-      throw new BeatUrlParameters.Unreadable(tooLong);
+      throw new BeatUrlParameters.InvalidParameterException(tooLong);
     }
     return millis;
   }

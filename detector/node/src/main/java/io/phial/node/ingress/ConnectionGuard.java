@@ -3,7 +3,7 @@ package io.phial.node.ingress;
 import io.micrometer.core.instrument.Counter;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
-import io.phial.common.Quota;
+import io.phial.common.UsageCounts;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.Rights;
 import io.phial.node.sockets.AdmissionBacklog;
@@ -24,9 +24,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Access control for the connections of one protocol. A connection stays under the limits of an
- * {@link UntrustedPool} until it has shown a right, and under those of {@link CallerRateLimits}
- * afterwards. On an open node, the guard admits everybody and only paces TLS handshakes, because a
- * burst of them would block the loop for seconds. Confined to the protocol's event loop.
+ * {@link UntrustedConnectionPool} until it has shown a right, and under those of {@link
+ * CallerRateLimits} afterwards. On an open node, the guard admits everybody and only paces TLS
+ * handshakes, because a burst of them would block the loop for seconds. Confined to the protocol's
+ * event loop.
  */
 public final class ConnectionGuard {
   // Setting up TLS takes longer, so those ports accept in smaller batches.
@@ -41,10 +42,10 @@ public final class ConnectionGuard {
   private final Authenticator authenticator;
   private final OpenFileBudget files;
   private final int untrustedMax;
-  private final UntrustedPool pool;
+  private final UntrustedConnectionPool pool;
   private final int connectionsMax;
-  private final Quota bySubject = new Quota();
-  private final Quota byTenant = new Quota();
+  private final UsageCounts bySubject = new UsageCounts();
+  private final UsageCounts byTenant = new UsageCounts();
   private final CallerRateLimits allowances;
   private final int tlsWeight;
 
@@ -96,7 +97,8 @@ public final class ConnectionGuard {
     // yet.
     LongSupplier room =
         () -> Math.max(untrustedMax, Math.min(connectionsMax / 4, files.clientsLeft()));
-    this.pool = new UntrustedPool(room, Runtime.getRuntime().maxMemory() / 32, expelled, backlog);
+    this.pool =
+        new UntrustedConnectionPool(room, Runtime.getRuntime().maxMemory() / 32, expelled, backlog);
     authenticator.onRevoked(id -> closeAll(credentials, id));
   }
 

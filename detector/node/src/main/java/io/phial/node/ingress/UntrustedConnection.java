@@ -17,9 +17,9 @@ import io.phial.node.sockets.ConnectionCloser;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds back a connection's input until the {@link UntrustedPool} gives it a turn, and while its
- * token is checked. It comes before TLS in the pipeline, and removes itself once the connection has
- * shown a right. Confined to its event loop.
+ * Holds back a connection's input until the {@link UntrustedConnectionPool} gives it a turn, and
+ * while its token is checked. It comes before TLS in the pipeline, and removes itself once the
+ * connection has shown a right. Confined to its event loop.
  */
 final class UntrustedConnection extends ChannelInboundHandlerAdapter {
   // Estimates of the memory that a connection needs before any input.
@@ -50,7 +50,7 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
   int checksPending;
   boolean isTrusted;
 
-  private final UntrustedPool pool;
+  private final UntrustedConnectionPool pool;
   private final Channel channel;
   private final int baseBytes;
   private final long openedNanos = System.nanoTime();
@@ -61,7 +61,7 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
   private boolean isDelivering;
   private boolean hasInputEnded;
 
-  UntrustedConnection(Channel channel, boolean isTls, UntrustedPool pool) {
+  UntrustedConnection(Channel channel, boolean isTls, UntrustedConnectionPool pool) {
     this.channel = channel;
     this.pool = pool;
     this.source = SourceAddress.of(channel);

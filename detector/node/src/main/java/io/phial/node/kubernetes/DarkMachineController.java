@@ -9,8 +9,8 @@ import io.phial.core.alert.AlertTable;
 import io.phial.core.alert.AlertTable.Condition;
 import io.phial.core.alert.AlertTable.Impact;
 import io.phial.core.kubernetes.DarkMachineRules;
+import io.phial.core.kubernetes.DarkMachineRules.KubeletReachability;
 import io.phial.core.kubernetes.DarkMachineRules.Lease;
-import io.phial.core.kubernetes.DarkMachineRules.Probe;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -52,7 +52,7 @@ final class DarkMachineController {
     boolean isDeciding();
 
     /** Lets all nodes try a machine's kubelet. Blocks. */
-    List<Probe> probe(String machine);
+    List<KubeletReachability> probe(String machine);
 
     /** Calls {@link #onDecision} on the others, so that the next deciding node keeps to it. */
     void announce(String machine, @Nullable Condition action);
@@ -125,7 +125,7 @@ final class DarkMachineController {
           }
           examine(name, dueAtMillis, isPartial || isMassFailure, machines.size());
         } catch (IOException e) {
-          if (!peers.probe(name).contains(Probe.ANSWERED)) {
+          if (!peers.probe(name).contains(KubeletReachability.ANSWERED)) {
             hold(name, e.getMessage());
           }
         }
@@ -152,8 +152,8 @@ final class DarkMachineController {
     if (!isSuspected(machine, dueAtMillis, mayBeCutOff)) {
       return;
     }
-    List<Probe> probes = peers.probe(machine);
-    if (probes.contains(Probe.ANSWERED)) {
+    List<KubeletReachability> probes = peers.probe(machine);
+    if (probes.contains(KubeletReachability.ANSWERED)) {
       holds.remove(machine);
       return;
     }

@@ -6,7 +6,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.phial.Verdict;
 import io.phial.core.alert.AlertTable.Condition;
 import io.phial.core.kubernetes.DarkMachineRules;
-import io.phial.core.kubernetes.DarkMachineRules.Probe;
+import io.phial.core.kubernetes.DarkMachineRules.KubeletReachability;
 import io.phial.core.report.Report;
 import io.phial.node.alert.HealthSurveyCollector;
 import io.phial.node.api.ClientJson;
@@ -230,9 +230,9 @@ public final class DarkMachineService implements HealthSurveyCollector.Machines 
     problems.compute(problem, (key, old) -> names.isEmpty() ? null : names.get(0) + others);
   }
 
-  private Probe probeHere(String name) {
+  private KubeletReachability probeHere(String name) {
     Machine machine = machines.get(name);
-    return machine == null ? Probe.UNKNOWN : probes.probe(machine.kubelet());
+    return machine == null ? KubeletReachability.UNKNOWN : probes.probe(machine.kubelet());
   }
 
   private long uptimeMillis() {
@@ -252,13 +252,13 @@ public final class DarkMachineService implements HealthSurveyCollector.Machines 
     }
 
     @Override
-    public List<Probe> probe(String machine) {
-      List<Future<Probe>> answers = new ArrayList<>();
+    public List<KubeletReachability> probe(String machine) {
+      List<Future<KubeletReachability>> answers = new ArrayList<>();
       for (String peer : queries.peers()) {
         answers.add(
             bus.request(peer, PROBE, Buffer.buffer(machine), TIMEOUT)
-                .map(answer -> Probe.valueOf(answer.toString()))
-                .otherwise(Probe.UNKNOWN));
+                .map(answer -> KubeletReachability.valueOf(answer.toString()))
+                .otherwise(KubeletReachability.UNKNOWN));
       }
       answers.add(Future.succeededFuture(probeHere(machine)));
       return await(Future.all(answers)).list();

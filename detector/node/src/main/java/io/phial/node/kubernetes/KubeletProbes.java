@@ -1,6 +1,6 @@
 package io.phial.node.kubernetes;
 
-import io.phial.core.kubernetes.DarkMachineRules.Probe;
+import io.phial.core.kubernetes.DarkMachineRules.KubeletReachability;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -48,7 +48,7 @@ final class KubeletProbes {
    * Blocks for up to a second. The kernels complete the handshake, so neither a busy kubelet nor a
    * pause of this node looks like a failure.
    */
-  Probe probe(InetSocketAddress kubelet) {
+  KubeletReachability probe(InetSocketAddress kubelet) {
     List<SocketChannel> attempts = new ArrayList<>();
     try (Selector selector = Selector.open()) {
       try {
@@ -58,7 +58,7 @@ final class KubeletProbes {
           next.configureBlocking(false).register(selector, SelectionKey.OP_CONNECT);
           if (next.connect(kubelet) || isAnyConnected(selector)) {
             reachedAtNanos.put(kubelet, System.nanoTime());
-            return Probe.ANSWERED;
+            return KubeletReachability.ANSWERED;
           }
         }
       } finally {
@@ -66,10 +66,12 @@ final class KubeletProbes {
           attempt.close();
         }
       }
-      return couldReach(kubelet) ? Probe.LOST : Probe.UNKNOWN;
+      return couldReach(kubelet) ? KubeletReachability.LOST : KubeletReachability.UNKNOWN;
     } catch (IOException e) {
       // A refusal comes from a running machine. Any other error is this node's own.
-      return e instanceof ConnectException ? Probe.ANSWERED : Probe.UNKNOWN;
+      return e instanceof ConnectException
+          ? KubeletReachability.ANSWERED
+          : KubeletReachability.UNKNOWN;
     }
   }
 

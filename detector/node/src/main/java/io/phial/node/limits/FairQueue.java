@@ -1,6 +1,6 @@
 package io.phial.node.limits;
 
-import io.phial.common.Quota;
+import io.phial.common.UsageCounts;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
@@ -51,7 +51,7 @@ public final class FairQueue {
   private final String refusal;
   private final int placesMax;
   private final int waitingMax;
-  private final Quota places = new Quota();
+  private final UsageCounts places = new UsageCounts();
 
   /** In the order of the holders' turns. */
   private final Map<String, Deque<Entry<?>>> lines = new LinkedHashMap<>();

@@ -7,7 +7,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.common.Nanos;
 import io.phial.common.Xxh64;
-import io.phial.core.overload.SharedCapacity;
+import io.phial.core.overload.NodeClientLimit;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply.Refused;
 import io.phial.core.shard.Shard;
@@ -108,7 +108,7 @@ final class ClientQuotas {
   }
 
   /** Remembers who holds each client of one shard, and its size. Shard thread only. */
-  final class ShardQuotas implements SharedCapacity {
+  final class ShardQuotas implements NodeClientLimit {
 
     private short[] tags = new short[0];
     private short[] sizes = new short[0];

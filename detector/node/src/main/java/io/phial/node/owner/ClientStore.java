@@ -15,7 +15,7 @@ import io.phial.core.replication.Row;
 import io.phial.node.eventloop.Loop;
 import io.phial.node.replication.JobStore;
 import io.phial.node.replication.ReplicatedStore;
-import io.phial.node.replication.TimingStore;
+import io.phial.node.replication.ServiceTimingStore;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -89,8 +89,8 @@ public final class ClientStore {
   public ClientStore(
       ReplicatedStore replicatedStore,
       long retentionNanos,
-      TimingStore disk,
-      TimingStore shared,
+      ServiceTimingStore disk,
+      ServiceTimingStore shared,
       TakeoverAccess takeover) {
     this.replicatedStore = replicatedStore;
     this.loop = replicatedStore.loop();
@@ -395,11 +395,11 @@ public final class ClientStore {
 
   /** Has one write under way at a time, and keeps only the last timings of a slot. On the loop. */
   private final class TimingWriter {
-    private final TimingStore store;
+    private final ServiceTimingStore store;
     private final Map<Integer, byte[]> waiting = new TreeMap<>();
     private Future<Void> written = Future.succeededFuture();
 
-    TimingWriter(TimingStore store) {
+    TimingWriter(ServiceTimingStore store) {
       this.store = store;
     }
 

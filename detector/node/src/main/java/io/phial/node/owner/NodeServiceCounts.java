@@ -1,10 +1,10 @@
 package io.phial.node.owner;
 
-import io.phial.core.blind.ServiceCounts;
+import io.phial.core.blind.SilentServiceCounts;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Counts the services of all shards of this node. Thread-safe. */
-final class NodeServiceCounts implements ServiceCounts {
+final class NodeServiceCounts implements SilentServiceCounts {
   private final AtomicInteger allLiving = new AtomicInteger();
   private final AtomicInteger allSilent = new AtomicInteger();
 

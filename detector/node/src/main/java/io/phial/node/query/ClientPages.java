@@ -59,14 +59,14 @@ final class ClientPages implements GroupScan.Source {
   }
 
   /** Returns one page, sorted by id. Fails if a shard is overloaded. */
-  Future<PartialResult<ClientsResponse>> page(ClientsQuery query) {
+  Future<NodeResult<ClientsResponse>> page(ClientsQuery query) {
     List<Search> searches =
         clients.all().stream().map(shard -> new Search(shard, query, null)).toList();
     return run(searches).compose(slots -> rows(query, searches, slots));
   }
 
   @Override
-  public Future<PartialResult<GroupsResponse>> count(GroupCounts.Query wanted) {
+  public Future<NodeResult<GroupsResponse>> count(GroupCounts.Query wanted) {
     ClientsQuery query = new ClientsQuery(null, 0, "", true, wanted.prefix(), wanted.readable());
     List<GroupCounts> tallies = new ArrayList<>();
     List<Search> searches = new ArrayList<>();
@@ -79,7 +79,7 @@ final class ClientPages implements GroupScan.Source {
         .map(
             slots -> {
               var answers = tallies.stream().map(GroupCounts::answer).toList();
-              return new PartialResult<>(GroupsResponse.sum(answers, false, wanted.limit()), slots);
+              return new NodeResult<>(GroupsResponse.sum(answers, false, wanted.limit()), slots);
             });
   }
 
@@ -93,7 +93,7 @@ final class ClientPages implements GroupScan.Source {
     return clients.loadedSlots();
   }
 
-  private Future<PartialResult<ClientsResponse>> rows(
+  private Future<NodeResult<ClientsResponse>> rows(
       ClientsQuery query, List<Search> searches, int slotsSearched) {
     List<String> ids =
         searches.stream()
@@ -113,7 +113,7 @@ final class ClientPages implements GroupScan.Source {
                       .sorted(Comparator.comparing(ClientJson::id))
                       .limit(query.limit())
                       .toList();
-              return new PartialResult<>(
+              return new NodeResult<>(
                   new ClientsResponse(total, false, rows),
                   Shards.steadySlots(slotsSearched, slots));
             });

@@ -24,7 +24,7 @@ import io.phial.node.auth.Rights;
 import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.NodeBus;
 import io.phial.node.cluster.ViewStore;
-import io.phial.node.database.NodeStateTables;
+import io.phial.node.database.SavedNodeState;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.owner.ShardLoop;
@@ -58,8 +58,8 @@ public final class ClusterQueries implements NodeQueries {
   private static final String CLIENTS = "clients";
   private static final String CLIENT = "client";
   static final Duration PEER_TIMEOUT = Duration.ofSeconds(1);
-  private static final PartialResult<ClientsResponse> UNANSWERED =
-      new PartialResult<>(new ClientsResponse(0, true, List.of()), 0);
+  private static final NodeResult<ClientsResponse> UNANSWERED =
+      new NodeResult<>(new ClientsResponse(0, true, List.of()), 0);
 
   /** Larger pages are encoded, decoded and merged on a worker thread. */
   private static final int ROWS_ON_LOOP_MAX = 128;
@@ -75,7 +75,7 @@ public final class ClusterQueries implements NodeQueries {
   private final ViewStore store;
   private final NodeBus bus;
   private final MembershipSource members;
-  private final Supplier<NodeStateTables> replicatedStore;
+  private final Supplier<SavedNodeState> replicatedStore;
   private final Supplier<List<String>> problems;
 
   /**
@@ -91,7 +91,7 @@ public final class ClusterQueries implements NodeQueries {
       Shards clients,
       ClusterBackend cluster,
       MembershipSource members,
-      Supplier<NodeStateTables> replicatedStore,
+      Supplier<SavedNodeState> replicatedStore,
       Supplier<List<String>> problems) {
     this.vertx = vertx;
     this.slotOwners = slotOwners;
@@ -107,7 +107,7 @@ public final class ClusterQueries implements NodeQueries {
     this.traces = new TraceQueries(selfId, clients, bus);
     this.summary =
         new ClusterSummary(
-            bus, clusterName, this, () -> NodeReport.of(selfId, clients, members, problems.get()));
+            bus, clusterName, this, () -> NodeSummary.of(selfId, clients, members, problems.get()));
   }
 
   /** Registers the bus handlers. Call once, before the view store starts. */
@@ -188,7 +188,7 @@ public final class ClusterQueries implements NodeQueries {
   /** Adds saved nodes that have not been seen since the cluster restarted. */
   private void addSaved(List<NodeJson> rows) {
     Set<String> present = rows.stream().map(NodeJson::id).collect(Collectors.toSet());
-    for (NodeStateTables.SavedNode row : replicatedStore.get().nodes()) {
+    for (SavedNodeState.SavedNode row : replicatedStore.get().nodes()) {
       if (!present.contains(row.node().id())) {
         boolean over =
             row.state().equals(PeerState.DEAD.name()) || row.state().equals(PeerState.LEFT.name());
@@ -253,22 +253,20 @@ public final class ClusterQueries implements NodeQueries {
     if (query.local()) {
       return pages.page(query).map(this::ownPage);
     }
-    List<Future<PartialResult<ClientsResponse>>> parts =
-        new ArrayList<>(List.of(pages.page(query)));
+    List<Future<NodeResult<ClientsResponse>>> parts = new ArrayList<>(List.of(pages.page(query)));
     Buffer question = Buffer.buffer(Json.encode(query.asLocal()));
     for (String peer : peers()) {
       parts.add(
           bus.request(peer, CLIENTS, question, PEER_TIMEOUT)
               .compose(
-                  body ->
-                      work(query.limit(), () -> PartialResult.decode(body, ClientsResponse.class)))
+                  body -> work(query.limit(), () -> NodeResult.decode(body, ClientsResponse.class)))
               .otherwise(UNANSWERED));
     }
     return Future.join(parts).compose(done -> work(query.limit(), () -> merge(query, done.list())));
   }
 
   /** This node's own list is partial unless it covers all of this node's slots. */
-  private ClientsResponse ownPage(PartialResult<ClientsResponse> part) {
+  private ClientsResponse ownPage(NodeResult<ClientsResponse> part) {
     View view = slotOwners.view();
     boolean isPartial =
         view == null || part.slots() != slotsOf(view, slotCounts(view), slotOwners.selfId());
@@ -288,11 +286,11 @@ public final class ClusterQueries implements NodeQueries {
   }
 
   // A moving client can briefly appear on two nodes. The node with the latest beat wins.
-  private ClientsResponse merge(ClientsQuery query, List<PartialResult<ClientsResponse>> parts) {
+  private ClientsResponse merge(ClientsQuery query, List<NodeResult<ClientsResponse>> parts) {
     TreeMap<String, ClientJson> rows = new TreeMap<>();
     long total = 0;
     long doubles = 0;
-    for (PartialResult<ClientsResponse> part : parts) {
+    for (NodeResult<ClientsResponse> part : parts) {
       total += part.value().total();
       for (ClientJson row : part.value().clients()) {
         ClientJson other = rows.get(row.id());
@@ -306,7 +304,7 @@ public final class ClusterQueries implements NodeQueries {
     }
     return new ClientsResponse(
         total - doubles,
-        isPartial(parts, PartialResult::slots),
+        isPartial(parts, NodeResult::slots),
         rows.values().stream().limit(query.limit()).toList());
   }
 

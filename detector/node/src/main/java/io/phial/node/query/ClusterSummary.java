@@ -39,18 +39,18 @@ final class ClusterSummary {
   /** How long a report stands in for a late one, so that a busy node's counts do not flicker. */
   private static final long REPORT_AGE_NANOS_MAX = 2_000_000_000L;
 
-  private record Received(NodeReport report, long atNanos) {}
+  private record Received(NodeSummary report, long atNanos) {}
 
   private final NodeBus bus;
   private final String clusterName;
   private final ClusterQueries queries;
-  private final Supplier<NodeReport> ownReport;
+  private final Supplier<NodeSummary> ownReport;
   private final Map<String, Received> received = new ConcurrentHashMap<>();
   private @Nullable Future<SummaryResponse> round;
   private long roundNanos;
 
   ClusterSummary(
-      NodeBus bus, String clusterName, ClusterQueries queries, Supplier<NodeReport> ownReport) {
+      NodeBus bus, String clusterName, ClusterQueries queries, Supplier<NodeSummary> ownReport) {
     this.bus = bus;
     this.clusterName = clusterName;
     this.queries = queries;
@@ -92,7 +92,7 @@ final class ClusterSummary {
             .recover(late -> relay(peer, peers));
     return Future.any(direct, relayed)
         .map(any -> direct.succeeded() ? direct.result() : relayed.result())
-        .map(body -> Json.decode(body.getBytes(), NodeReport.class))
+        .map(body -> Json.decode(body.getBytes(), NodeSummary.class))
         .andThen(
             reply -> {
               if (reply.succeeded()) {
@@ -113,13 +113,13 @@ final class ClusterSummary {
   }
 
   private SummaryResponse summarize(NodesResponse known) {
-    Map<String, NodeReport> reports = new HashMap<>();
+    Map<String, NodeSummary> reports = new HashMap<>();
     received.forEach((id, reply) -> reports.put(id, reply.report()));
     reports.put(known.self(), ownReport.get());
     Map<Verdict, Long> clients = new EnumMap<>(Verdict.class);
     BeatStatistics statistics = BeatStatistics.NONE;
     double beatsPerSecond = 0;
-    for (NodeReport report : reports.values()) {
+    for (NodeSummary report : reports.values()) {
       report.clients().forEach((verdict, count) -> clients.merge(verdict, count, Long::sum));
       statistics = statistics.plus(report.statistics());
       beatsPerSecond += report.beatsPerSecond();
@@ -128,7 +128,7 @@ final class ClusterSummary {
         System.currentTimeMillis(),
         known.self(),
         clusterName,
-        queries.isPartial(reports.values(), NodeReport::slots),
+        queries.isPartial(reports.values(), NodeSummary::slots),
         clients,
         beatsPerSecond,
         SummaryResponse.Mistakes.of(statistics),
@@ -141,7 +141,7 @@ final class ClusterSummary {
             .toList());
   }
 
-  private static SummaryResponse.Node node(NodeJson row, @Nullable NodeReport report) {
+  private static SummaryResponse.Node node(NodeJson row, @Nullable NodeSummary report) {
     return new SummaryResponse.Node(
         row.id(),
         row.state(),

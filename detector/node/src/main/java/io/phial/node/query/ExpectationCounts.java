@@ -255,7 +255,7 @@ public final class ExpectationCounts {
   }
 
   private static int copy(
-      PartialResult<GroupsResponse> from, Map<String, String> keys, Map<String, Long> to) {
+      NodeResult<GroupsResponse> from, Map<String, String> keys, Map<String, Long> to) {
     from.value().groups().stream()
         .filter(group -> keys.containsKey(group.id()))
         .forEach(group -> to.put(keys.get(group.id()), group.live()));

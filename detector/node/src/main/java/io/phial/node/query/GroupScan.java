@@ -26,7 +26,7 @@ final class GroupScan {
   /** The clients of a node. */
   interface Source {
     /** Counts them by group. */
-    Future<PartialResult<GroupsResponse>> count(GroupCounts.Query query);
+    Future<NodeResult<GroupsResponse>> count(GroupCounts.Query query);
 
     /** Returns how many slots a scan would cover. The number may be a tick old. */
     int loadedSlots();
@@ -35,10 +35,10 @@ final class GroupScan {
     int size();
   }
 
-  private record Result(GroupCounts.Query query, PartialResult<GroupsResponse> counts) {
+  private record Result(GroupCounts.Query query, NodeResult<GroupsResponse> counts) {
     /** The counts of another query may lack a group, so they cover no slot. */
-    PartialResult<GroupsResponse> as(GroupCounts.Query wanted) {
-      return query.equals(wanted) ? counts : new PartialResult<>(counts.value(), 0);
+    NodeResult<GroupsResponse> as(GroupCounts.Query wanted) {
+      return query.equals(wanted) ? counts : new NodeResult<>(counts.value(), 0);
     }
   }
 
@@ -47,7 +47,7 @@ final class GroupScan {
   private long validUntilNanos;
 
   /** Returns the counts. If the query has just changed, they may be those of the previous one. */
-  synchronized Future<PartialResult<GroupsResponse>> get(Source source, GroupCounts.Query query) {
+  synchronized Future<NodeResult<GroupsResponse>> get(Source source, GroupCounts.Query query) {
     long overdueNanos = System.nanoTime() - validUntilNanos;
     boolean isOld =
         overdueNanos > 0

@@ -44,7 +44,7 @@ final class PrefixCounts {
   void serve() {
     bus.serve(
         OPERATION,
-        body -> local(Json.decode(body.getBytes(), Query.class)).map(PartialResult::encode));
+        body -> local(Json.decode(body.getBytes(), Query.class)).map(NodeResult::encode));
   }
 
   /** Returns a summary with only the clients that the caller may read. */
@@ -54,7 +54,7 @@ final class PrefixCounts {
             parts -> {
               Map<String, Map<Verdict, Long>> counts = new HashMap<>();
               parts.forEach((node, part) -> counts.put(node, part.value().total().clients()));
-              boolean isPartial = queries.isPartial(parts.values(), PartialResult::slots);
+              boolean isPartial = queries.isPartial(parts.values(), NodeResult::slots);
               return whole.map(answer -> answer.withOnly(counts, isPartial, rights::mayRead));
             });
   }
@@ -64,10 +64,10 @@ final class PrefixCounts {
     return ask(query)
         .compose(
             parts -> {
-              List<GroupsResponse> all = parts.values().stream().map(PartialResult::value).toList();
+              List<GroupsResponse> all = parts.values().stream().map(NodeResult::value).toList();
               GroupsResponse sum =
                   GroupsResponse.sum(
-                      all, queries.isPartial(parts.values(), PartialResult::slots), limit);
+                      all, queries.isPartial(parts.values(), NodeResult::slots), limit);
               if (query.only() != null
                   || all.stream().allMatch(part -> part.rest().hasNoClients())) {
                 return Future.succeededFuture(sum);
@@ -82,19 +82,19 @@ final class PrefixCounts {
   }
 
   /** Returns the answers of the nodes that gave one. */
-  private Future<Map<String, PartialResult<GroupsResponse>>> ask(Query query) {
-    Map<String, PartialResult<GroupsResponse>> answers = new ConcurrentHashMap<>();
+  private Future<Map<String, NodeResult<GroupsResponse>>> ask(Query query) {
+    Map<String, NodeResult<GroupsResponse>> answers = new ConcurrentHashMap<>();
     List<Future<?>> asked = new ArrayList<>();
     asked.add(local(query).map(own -> answers.put(self, own)));
     for (String peer : queries.peers()) {
       asked.add(
           bus.request(peer, OPERATION, Buffer.buffer(Json.encode(query)), PEER_TIMEOUT)
-              .map(body -> answers.put(peer, PartialResult.decode(body, GroupsResponse.class))));
+              .map(body -> answers.put(peer, NodeResult.decode(body, GroupsResponse.class))));
     }
     return Future.join(asked).otherwiseEmpty().map(answers);
   }
 
-  private synchronized Future<PartialResult<GroupsResponse>> local(Query query) {
+  private synchronized Future<NodeResult<GroupsResponse>> local(Query query) {
     Map<Query, GroupScan> scans = query.limit() == 0 ? totals : lists;
     return scans.computeIfAbsent(query, absent -> new GroupScan()).get(queries.pages, query);
   }

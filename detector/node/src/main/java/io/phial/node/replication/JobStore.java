@@ -281,7 +281,7 @@ public final class JobStore {
     if (row.isRemoval() && row.text().details().equals("{}")) {
       return null;
     }
-    return RowDetails.read(
+    return RowJsonParser.read(
         row,
         details -> {
           try {

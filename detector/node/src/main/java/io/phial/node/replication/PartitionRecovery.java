@@ -23,7 +23,7 @@ final class PartitionRecovery {
   /** A view store that stays away, or a long history, is not waited for. */
   static final int TICKS_MAX = 15;
 
-  private static final class Reunion {
+  private static final class PeerRecovery {
     /** When the node came back; 0 while it is away. */
     long clock;
 
@@ -33,7 +33,7 @@ final class PartitionRecovery {
   private final String selfId;
   private final Peers peers;
   private final Loop loop;
-  private final Map<String, Reunion> apart = new ConcurrentHashMap<>();
+  private final Map<String, PeerRecovery> apart = new ConcurrentHashMap<>();
   private volatile @Nullable Long tickNanos;
   private volatile boolean wasOutvoted;
 
@@ -54,10 +54,10 @@ final class PartitionRecovery {
     apart.keySet().retainAll(quorumMembers);
     quorumMembers.stream()
         .filter(id -> !id.equals(selfId) && (hasStalled() || !reached.contains(id)))
-        .forEach(id -> apart.put(id, new Reunion()));
+        .forEach(id -> apart.put(id, new PeerRecovery()));
     tickNanos = loop.nowNanos();
     for (String id : reached) {
-      Reunion recovery = apart.get(id);
+      PeerRecovery recovery = apart.get(id);
       if (recovery != null) {
         recovery.clock = recovery.clock == 0 ? clock : recovery.clock;
         if (completeClock.applyAsLong(id) > recovery.clock || --recovery.ticksLeft == 0) {

@@ -21,17 +21,17 @@ public interface Peers {
    * @param digest of its other streams
    * @param isStaying false if it is about to stop
    */
-  record Question(
+  record InventoryRequest(
       String node, long clock, List<SequenceRange> recent, long digest, boolean isStaying) {
     /** Rejects missing values. */
-    public Question {
+    public InventoryRequest {
       Objects.requireNonNull(node, "node");
       recent = List.copyOf(recent);
     }
   }
 
   /**
-   * Answers a {@link Question}.
+   * Answers a {@link InventoryRequest}.
    *
    * @param epochMillis the node's own wall clock
    * @param steadyMillis for how long that has run without a step
@@ -71,7 +71,7 @@ public interface Peers {
   Future<?> store(String node, RowBatch batch);
 
   /** Calls {@link ReplicatedStore#onQuestion}. */
-  Future<Inventory> ask(String node, Question question);
+  Future<Inventory> ask(String node, InventoryRequest question);
 
   /** Calls {@link ReplicatedStore#onFetch}. */
   Future<RowBatch> fetch(String node, SequenceRange range);

@@ -12,7 +12,7 @@ import io.phial.core.replication.RowBatch;
 import io.phial.core.replication.SequenceRange;
 import io.phial.node.eventloop.Loop;
 import io.phial.node.replication.Peers.Inventory;
-import io.phial.node.replication.Peers.Question;
+import io.phial.node.replication.Peers.InventoryRequest;
 import io.phial.node.replication.WriteQuorums.Request;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -485,7 +485,7 @@ public final class ReplicatedStore {
   }
 
   /** Says which rows this node has. */
-  public Inventory onQuestion(Question question) {
+  public Inventory onQuestion(InventoryRequest question) {
     return antiEntropy.onQuestion(question, writer.isSaving());
   }
 
@@ -685,7 +685,9 @@ public final class ReplicatedStore {
     return antiEntropy.completeClock();
   }
 
-  /** Reads the time of day in Unix milliseconds; see {@link io.phial.core.clock.MajorityClock}. */
+  /**
+   * Reads the time of day in Unix milliseconds; see {@link io.phial.core.clock.MajorityWallClock}.
+   */
   public long epochMillis() {
     return antiEntropy.epochMillis();
   }

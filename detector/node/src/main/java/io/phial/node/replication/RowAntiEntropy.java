@@ -3,7 +3,7 @@ package io.phial.node.replication;
 import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
 
-import io.phial.core.clock.MajorityClock;
+import io.phial.core.clock.MajorityWallClock;
 import io.phial.core.replication.FactTransfer;
 import io.phial.core.replication.Replica;
 import io.phial.core.replication.ReplicationLane;
@@ -13,7 +13,7 @@ import io.phial.core.replication.SequenceRange;
 import io.phial.core.replication.SequenceRangeSet;
 import io.phial.node.eventloop.Loop;
 import io.phial.node.replication.Peers.Inventory;
-import io.phial.node.replication.Peers.Question;
+import io.phial.node.replication.Peers.InventoryRequest;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -93,7 +93,7 @@ final class RowAntiEntropy {
   private final Loop loop;
   private final Host host;
   private final Map<String, Peer> peers = new TreeMap<>();
-  private final MajorityClock wallClock;
+  private final MajorityWallClock wallClock;
 
   /** When each stream last grew, if that was lately. */
   private final Map<Long, Long> recent = new TreeMap<>();
@@ -114,7 +114,7 @@ final class RowAntiEntropy {
     this.network = network;
     this.loop = loop;
     this.host = host;
-    this.wallClock = new MajorityClock(loop.epochMillis(), loop.nowNanos());
+    this.wallClock = new MajorityWallClock(loop.epochMillis(), loop.nowNanos());
     this.askedNanos = loop.nowNanos();
   }
 
@@ -189,7 +189,7 @@ final class RowAntiEntropy {
     peer.isDue = false;
     peer.askedNanos = loop.nowNanos();
     askedNanos = peer.askedNanos;
-    Question question = question();
+    InventoryRequest question = question();
     network
         .ask(id, question)
         .andThen(
@@ -218,8 +218,8 @@ final class RowAntiEntropy {
             });
   }
 
-  private Question question() {
-    return new Question(
+  private InventoryRequest question() {
+    return new InventoryRequest(
         selfId,
         replica.clock(loop.nowNanos()),
         replica.held(recent.keySet()),
@@ -291,7 +291,7 @@ final class RowAntiEntropy {
         .expecting(page -> !SequenceRangeSet.of(page.ranges()).within(range).isEmpty());
   }
 
-  private void onFacts(String id, Peer peer, Question question, Inventory inventory) {
+  private void onFacts(String id, Peer peer, InventoryRequest question, Inventory inventory) {
     peer.history =
         inventory.isComplete()
             ? replica.toFetch(inventory.held(), inventory.expired())
@@ -375,7 +375,7 @@ final class RowAntiEntropy {
     return peers.values().stream().anyMatch(peer -> peer.isStaying);
   }
 
-  Inventory onQuestion(Question question, boolean isSaving) {
+  Inventory onQuestion(InventoryRequest question, boolean isSaving) {
     replica.observe(question.clock(), loop.nowNanos());
     Set<Long> streams = new HashSet<>();
     question.recent().forEach(range -> streams.add(range.stream()));

@@ -1,6 +1,6 @@
 package io.phial.node.replication;
 
-import io.phial.common.Quota;
+import io.phial.common.UsageCounts;
 import io.phial.core.replication.Row;
 import io.phial.protocol.ClientIds;
 import java.util.List;
@@ -56,8 +56,8 @@ public final class StorageQuota {
     }
   }
 
-  private final Quota held = new Quota();
-  private final Quota urgent = new Quota();
+  private final UsageCounts held = new UsageCounts();
+  private final UsageCounts urgent = new UsageCounts();
   private final long bytesMax;
 
   StorageQuota(long bytesMax) {

@@ -78,7 +78,7 @@ public final class Routing implements ReportSink {
   private static final ClientSpec UNDECLARED = new ClientSpec("", 0, 0, Transport.TCP, 0, true);
 
   final PendingReregistrations reregistrations = new PendingReregistrations();
-  final PendingIntervals intervals = new PendingIntervals();
+  final PendingIntervalChanges intervals = new PendingIntervalChanges();
 
   private final String selfId;
   private final Shards shards;

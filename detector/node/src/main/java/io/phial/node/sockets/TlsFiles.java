@@ -52,7 +52,7 @@ final class TlsFiles {
   private void askForCertificates(ServerSSLOptions options) {
     if (!config.clientCa().isEmpty()) {
       options.setClientAuth(ClientAuth.REQUEST);
-      options.setTrustOptions(TrustOptions.wrap(ClientAuthorities.of(vertx)));
+      options.setTrustOptions(TrustOptions.wrap(ClientCertificateAuthorities.of(vertx)));
     }
   }
 

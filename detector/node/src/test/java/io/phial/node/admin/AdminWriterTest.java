@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.node.admin.AdminWriter.Author;
 import io.phial.node.config.Expectation;
-import io.phial.node.replication.MemoriesFixture;
+import io.phial.node.replication.ReplicatedStoresFixture;
 import io.vertx.core.Future;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -14,7 +14,7 @@ class AdminWriterTest {
   /** Its clock may be behind the cluster's, so the mute would lose to an earlier removal. */
   @Test
   void shouldRefuseAMuteAtANodeThatHasNotJoinedYet() {
-    MemoriesFixture stores = new MemoriesFixture();
+    ReplicatedStoresFixture stores = new ReplicatedStoresFixture();
     Mutes mutes = new Mutes(stores.node("n1").replicatedStore);
     var mute = new Mutes.Mute("db", Long.MAX_VALUE, "", "ada");
     assertThatThrownBy(() -> stores.await(mutes.put(mute, new Author("ada", "*"))))
@@ -23,8 +23,8 @@ class AdminWriterTest {
 
   @Test
   void shouldNotBeginAChangeWhoseCallerHasBeenToldToTryAgain() {
-    MemoriesFixture stores = new MemoriesFixture();
-    MemoriesFixture.Node node = stores.node("n1");
+    ReplicatedStoresFixture stores = new ReplicatedStoresFixture();
+    ReplicatedStoresFixture.Node node = stores.node("n1");
     Expectations table = new Expectations(node.replicatedStore, List.of(), 1);
     node.start();
 

@@ -22,8 +22,8 @@ import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.outbound.ReceiverClient;
 import io.phial.node.replication.JobStore;
-import io.phial.node.replication.MemoriesFixture;
 import io.phial.node.replication.ReplicatedStore;
+import io.phial.node.replication.ReplicatedStoresFixture;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class AlertEvaluatorTest {
   private static final long DAY_MILLIS = 86_400_000;
 
-  private final MemoriesFixture stores = new MemoriesFixture();
+  private final ReplicatedStoresFixture stores = new ReplicatedStoresFixture();
   private final Map<String, Node> nodes = new TreeMap<>();
   private final Map<String, Health> clients = new HashMap<>();
   private final List<String> chat = new ArrayList<>();
@@ -55,7 +55,7 @@ class AlertEvaluatorTest {
   private final class Node implements AlertEvaluator.Port {
     final String id;
     final AlertEvaluator evaluator;
-    final MemoriesFixture.Node process;
+    final ReplicatedStoresFixture.Node process;
     List<ProlongedBlindness> blindness = List.of();
 
     /** If set, the receivers answer when it completes. */
@@ -445,7 +445,7 @@ class AlertEvaluatorTest {
   @Test
   void shouldCloseAgainAtThePagerAlthoughTheChatHeardLastFromTheMajority() throws Exception {
     new Node("n1", 0);
-    MemoriesFixture.Node apart = new Node("n2", 0).process;
+    ReplicatedStoresFixture.Node apart = new Node("n2", 0).process;
     set("pump", Health.DEAD);
     pass(15);
     apart.isCutOff = true;

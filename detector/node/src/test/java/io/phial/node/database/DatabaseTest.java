@@ -124,13 +124,13 @@ class DatabaseTest {
   void shouldKeepTheLastChangeOfEachRow() throws Exception {
     await(write(List.of(), fact("x", "1"), fact("y", "2")));
     await(write(List.of(fact("x", "1")), fact("y", "3")));
-    var row = new NodeStateTables.SavedNode(ShardsFixture.node("n1"), "ALIVE", 7);
-    NodeStateTables state = new NodeStateTables(7, 1, List.of(row));
+    var row = new SavedNodeState.SavedNode(ShardsFixture.node("n1"), "ALIVE", 7);
+    SavedNodeState state = new SavedNodeState(7, 1, List.of(row));
     await(state.write(database));
 
     reopen();
     assertThat(savedFacts()).containsExactly("3");
-    assertThat(await(NodeStateTables.read(database))).isEqualTo(state);
+    assertThat(await(SavedNodeState.read(database))).isEqualTo(state);
     assertThat(database.problems()).isEmpty();
   }
 
@@ -233,7 +233,7 @@ class DatabaseTest {
     await(write(List.of(), fact("x", "1"), fact("y", "no JSON")));
     reopen();
     assertThat(savedFacts()).containsExactlyInAnyOrder("1", "no JSON");
-    assertThat(await(NodeStateTables.read(database))).isEqualTo(NodeStateTables.NONE);
+    assertThat(await(SavedNodeState.read(database))).isEqualTo(SavedNodeState.NONE);
     assertThat(database.problems()).hasSize(1).allMatch(it -> it.contains("(rows lost: 1)"));
     assertThat(meters.counter("phial.disk.rows.lost").count()).isOne();
   }
@@ -351,7 +351,7 @@ class DatabaseTest {
     until(
         "a checkpoint",
         () -> {
-          await(NodeStateTables.NONE.write(database));
+          await(SavedNodeState.NONE.write(database));
           return Files.readString(directory.resolve("phial.db"), ISO_8859_1).contains("needle");
         });
   }

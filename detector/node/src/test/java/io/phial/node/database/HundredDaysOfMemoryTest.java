@@ -159,7 +159,7 @@ class HundredDaysOfMemoryTest {
     }
 
     @Override
-    public Future<Inventory> ask(String peer, Question question) {
+    public Future<Inventory> ask(String peer, InventoryRequest question) {
       throw new AssertionError("there is no peer");
     }
 

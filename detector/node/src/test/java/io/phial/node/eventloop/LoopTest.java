@@ -2,7 +2,7 @@ package io.phial.node.eventloop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.node.replication.MemoriesFixture;
+import io.phial.node.replication.ReplicatedStoresFixture;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import org.junit.jupiter.api.Test;
@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 final class LoopTest {
   @Test
   void shouldGiveWorkSomeTimeAfterAPauseOfTheProcess() {
-    var stores = new MemoriesFixture();
-    MemoriesFixture.Node node = stores.node("n1").start();
+    var stores = new ReplicatedStoresFixture();
+    ReplicatedStoresFixture.Node node = stores.node("n1").start();
     Future<?> result = node.within(3_000, Promise.promise().future());
 
     node.isFrozen = true;

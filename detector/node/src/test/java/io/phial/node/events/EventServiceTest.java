@@ -9,10 +9,10 @@ import io.phial.core.replication.SequenceRange;
 import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
-import io.phial.node.cluster.RecordingStore;
+import io.phial.node.cluster.RecordingViewStore;
 import io.phial.node.events.EventJournal.Start;
 import io.phial.node.owner.ShardsFixture;
-import io.phial.node.replication.MemoriesFixture;
+import io.phial.node.replication.ReplicatedStoresFixture;
 import io.vertx.core.Promise;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** Follows events from the node that decides them to the readers of three nodes. */
 class EventServiceTest {
-  private final MemoriesFixture stores = new MemoriesFixture();
+  private final ReplicatedStoresFixture stores = new ReplicatedStoresFixture();
   private final View view = ShardsFixture.view("n1", "n2", "n3");
   private final Map<String, Node> nodes = new TreeMap<>();
   private Node n1 = new Node("n1");
@@ -31,14 +31,14 @@ class EventServiceTest {
   private Node n3 = new Node("n3");
 
   private final class Node {
-    final MemoriesFixture.Node process;
+    final ReplicatedStoresFixture.Node process;
     final ShardsFixture shards;
     final EventService events;
     final EventJournal journal;
 
     Node(String id) {
       process = stores.node(id);
-      shards = new ShardsFixture(id, new RecordingStore());
+      shards = new ShardsFixture(id, new RecordingViewStore());
       shards.adopt(view);
       events = new EventService(process.replicatedStore, this::gossip, shards.slotOwners, 100);
       journal = events.journal();

@@ -10,8 +10,8 @@ import io.phial.node.api.ApiFixture;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.replication.MemoriesFixture;
 import io.phial.node.replication.ReplicatedStore;
+import io.phial.node.replication.ReplicatedStoresFixture;
 import io.phial.testkit.Frozen;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -41,9 +41,9 @@ class WebhookTest {
 
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private final EventJournal journal = new EventJournal(8);
-  private final MemoriesFixture stores = new MemoriesFixture();
-  private final MemoriesFixture.Node firstNode = stores.node("n1").start();
-  private final MemoriesFixture.Node secondNode = stores.node("n2").start();
+  private final ReplicatedStoresFixture stores = new ReplicatedStoresFixture();
+  private final ReplicatedStoresFixture.Node firstNode = stores.node("n1").start();
+  private final ReplicatedStoresFixture.Node secondNode = stores.node("n2").start();
   private volatile ReplicatedStore marks = firstNode.replicatedStore;
   private final List<String> bodies = new CopyOnWriteArrayList<>();
   private final List<String> wrong = new CopyOnWriteArrayList<>();

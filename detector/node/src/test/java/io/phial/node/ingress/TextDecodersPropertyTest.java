@@ -59,7 +59,7 @@ class TextDecodersPropertyTest {
       assertThat(usage.natLimitSeconds()).isBetween(-1, ClientTraits.NAT_SECONDS_MAX);
       long nanos = BeatUrlParameters.spec("id", Transport.TCP, parameters).intervalNanos();
       assertThat(nanos).isBetween(0L, 86_400_000_000_000L);
-    } catch (BeatUrlParameters.Unreadable e) {
+    } catch (BeatUrlParameters.InvalidParameterException e) {
       assertThat(e).hasMessageContaining(" must be ");
     }
   }
@@ -69,7 +69,7 @@ class TextDecodersPropertyTest {
     try {
       assertThat(BeatUrlParameters.id(BeatUrlParameters.segment("id", encoded)))
           .hasSizeBetween(1, 128);
-    } catch (BeatUrlParameters.Unreadable e) {
+    } catch (BeatUrlParameters.InvalidParameterException e) {
       assertThat(e).hasMessageContaining(" must be ");
     }
   }

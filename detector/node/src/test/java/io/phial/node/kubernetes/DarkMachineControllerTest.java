@@ -1,8 +1,8 @@
 package io.phial.node.kubernetes;
 
-import static io.phial.core.kubernetes.DarkMachineRules.Probe.ANSWERED;
-import static io.phial.core.kubernetes.DarkMachineRules.Probe.LOST;
-import static io.phial.core.kubernetes.DarkMachineRules.Probe.UNKNOWN;
+import static io.phial.core.kubernetes.DarkMachineRules.KubeletReachability.ANSWERED;
+import static io.phial.core.kubernetes.DarkMachineRules.KubeletReachability.LOST;
+import static io.phial.core.kubernetes.DarkMachineRules.KubeletReachability.UNKNOWN;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,7 +10,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.phial.Verdict;
 import io.phial.core.alert.AlertTable.Condition;
-import io.phial.core.kubernetes.DarkMachineRules.Probe;
+import io.phial.core.kubernetes.DarkMachineRules.KubeletReachability;
 import io.phial.node.kubernetes.DarkMachineController.Agent;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -41,7 +41,7 @@ class DarkMachineControllerTest implements DarkMachineController.Peers {
   private final Map<String, Integer> leaseSeconds = new ConcurrentHashMap<>(Map.of("m1", 6));
   private volatile List<String> endpoints = List.of("a", "b", "elsewhere");
   private volatile String forbidden = "nothing";
-  private List<Probe> probes = List.of(LOST, LOST, UNKNOWN);
+  private List<KubeletReachability> probes = List.of(LOST, LOST, UNKNOWN);
   private Runnable duringProbes = () -> {};
   private boolean isDeciding = true;
   private boolean isPartial;
@@ -270,7 +270,7 @@ class DarkMachineControllerTest implements DarkMachineController.Peers {
   }
 
   @Override
-  public List<Probe> probe(String machine) {
+  public List<KubeletReachability> probe(String machine) {
     duringProbes.run();
     return probes;
   }

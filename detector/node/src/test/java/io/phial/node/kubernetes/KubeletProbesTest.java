@@ -2,7 +2,7 @@ package io.phial.node.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.kubernetes.DarkMachineRules.Probe;
+import io.phial.core.kubernetes.DarkMachineRules.KubeletReachability;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -21,10 +21,10 @@ class KubeletProbesTest {
     try (ServerSocket port = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       kubelet = (InetSocketAddress) port.getLocalSocketAddress();
       assertThat(Stream.generate(() -> probes.probe(kubelet)).limit(4))
-          .startsWith(Probe.ANSWERED)
-          .endsWith(Probe.LOST);
-      assertThat(new KubeletProbes().probe(kubelet)).isEqualTo(Probe.UNKNOWN);
+          .startsWith(KubeletReachability.ANSWERED)
+          .endsWith(KubeletReachability.LOST);
+      assertThat(new KubeletProbes().probe(kubelet)).isEqualTo(KubeletReachability.UNKNOWN);
     }
-    assertThat(probes.probe(kubelet)).isEqualTo(Probe.ANSWERED);
+    assertThat(probes.probe(kubelet)).isEqualTo(KubeletReachability.ANSWERED);
   }
 }

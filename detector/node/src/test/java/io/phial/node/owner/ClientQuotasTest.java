@@ -15,7 +15,7 @@ import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.IntervalPreferences;
-import io.phial.node.cluster.RecordingStore;
+import io.phial.node.cluster.RecordingViewStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 class ClientQuotasTest {
   private final ShardsFixture node =
-      new ShardsFixture("n1", new RecordingStore(), Map.of("clients.max", "100"));
+      new ShardsFixture("n1", new RecordingViewStore(), Map.of("clients.max", "100"));
   private final ClientQuotas.ShardQuotas quotas = new ClientQuotas(100, 7, node.meters).forShard();
   private final Shard shard = new Shard(ShardOptions.defaults(), quotas, (row, change) -> {}, 0);
 
@@ -197,7 +197,7 @@ class ClientQuotasTest {
 
   @Test
   void shouldShowThatATakeoverHadNoRoomForAService() {
-    RecordingStore store = new RecordingStore();
+    RecordingViewStore store = new RecordingViewStore();
     var small = new ShardsFixture("n1", store, Map.of("clients.max", "1", "node.event-loops", "1"));
     for (int i = 0; i < 100; i++) {
       var record = new ClientRecord(udp("a" + i), "n2", Verdict.ALIVE, 1, new byte[0]);

@@ -10,7 +10,7 @@ import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
-import io.phial.node.cluster.RecordingStore;
+import io.phial.node.cluster.RecordingViewStore;
 import io.phial.protocol.FailedCheck;
 import io.phial.protocol.ProbeResult;
 import io.phial.protocol.ProbeResult.Outcome;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class CrashLoopsTest {
   private static final String ID = "pump";
 
-  private final ShardsFixture node = new ShardsFixture("n1", new RecordingStore());
+  private final ShardsFixture node = new ShardsFixture("n1", new RecordingViewStore());
 
   @BeforeEach
   void start() {

@@ -9,7 +9,7 @@ import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.spec.ClientSpec;
-import io.phial.node.cluster.RecordingStore;
+import io.phial.node.cluster.RecordingViewStore;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class DuplicateIdsTest {
   private static final String ID = "pump";
 
-  private final ShardsFixture node = new ShardsFixture("n1", new RecordingStore());
+  private final ShardsFixture node = new ShardsFixture("n1", new RecordingViewStore());
 
   @BeforeEach
   void start() {

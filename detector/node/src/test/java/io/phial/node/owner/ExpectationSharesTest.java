@@ -8,7 +8,7 @@ import io.phial.node.admin.AdminWriter.Author;
 import io.phial.node.admin.Expectations;
 import io.phial.node.admin.PrefixPurge;
 import io.phial.node.config.Expectation;
-import io.phial.node.replication.MemoriesFixture;
+import io.phial.node.replication.ReplicatedStoresFixture;
 import io.phial.node.replication.StorageQuota;
 import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
@@ -23,8 +23,8 @@ class ExpectationSharesTest {
   private static final Author BANK = new Author("bank", "bank/");
   private static final Author EVIL = new Author("evil", "evil/");
 
-  private final MemoriesFixture stores = new MemoriesFixture();
-  private final MemoriesFixture.Node node = stores.node("n1");
+  private final ReplicatedStoresFixture stores = new ReplicatedStoresFixture();
+  private final ReplicatedStoresFixture.Node node = stores.node("n1");
   private final Expectations table = new Expectations(node.replicatedStore, List.of(), 1);
 
   @BeforeEach

@@ -10,7 +10,7 @@ import io.phial.core.record.LastVerdict;
 import io.phial.core.report.Report;
 import io.phial.core.shard.Shard;
 import io.phial.core.spec.ClientSpec;
-import io.phial.node.cluster.RecordingStore;
+import io.phial.node.cluster.RecordingViewStore;
 import io.phial.node.events.VerdictEvent;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class LastVerdictsTest {
   private static final String ID = "pump";
-  private final RecordingStore store = new RecordingStore();
+  private final RecordingViewStore store = new RecordingViewStore();
   private final ShardsFixture first = new ShardsFixture("n1", store);
   private final ShardsFixture second = new ShardsFixture("n2", store);
   private final View view = ShardsFixture.view("n1");

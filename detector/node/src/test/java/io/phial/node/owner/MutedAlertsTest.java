@@ -8,7 +8,7 @@ import io.phial.core.alert.AlertTable.SavedAlert;
 import io.phial.node.admin.AdminWriter.Author;
 import io.phial.node.admin.Mutes;
 import io.phial.node.admin.Mutes.Mute;
-import io.phial.node.replication.MemoriesFixture;
+import io.phial.node.replication.ReplicatedStoresFixture;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,8 +18,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MutedAlertsTest {
   private static final Author ALL = new Author("ann", "*");
 
-  private final MemoriesFixture stores = new MemoriesFixture();
-  private final MemoriesFixture.Node node = stores.node("n1");
+  private final ReplicatedStoresFixture stores = new ReplicatedStoresFixture();
+  private final ReplicatedStoresFixture.Node node = stores.node("n1");
   private final Mutes mutes = new Mutes(node.replicatedStore);
   private final long end = node.start().epochMillis() + 3_600_000;
 
@@ -75,7 +75,7 @@ class MutedAlertsTest {
 
   @Test
   void shouldAlsoEndAMuteThatThisNodeHasNotHeardOf() {
-    MemoriesFixture.Node other = stores.node("n2");
+    ReplicatedStoresFixture.Node other = stores.node("n2");
     Mutes copy = new Mutes(other.replicatedStore);
     other.start();
     stores.await(mutes.put(new Mute("shop", end, "first", ""), ALL));
@@ -94,7 +94,7 @@ class MutedAlertsTest {
   void shouldBringTheLongestMuteToANodeThatStartsLater() {
     String longest = "\"".repeat(128);
     stores.await(mutes.put(new Mute(longest, end, longest, ""), ALL));
-    MemoriesFixture.Node other = stores.node("n2");
+    ReplicatedStoresFixture.Node other = stores.node("n2");
     Mutes copy = new Mutes(other.replicatedStore);
     other.start();
     stores.pass(2_000);

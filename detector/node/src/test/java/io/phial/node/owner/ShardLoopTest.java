@@ -9,7 +9,7 @@ import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.ProlongedBlindness;
 import io.phial.core.placement.View;
 import io.phial.core.spec.ClientSpec;
-import io.phial.node.cluster.RecordingStore;
+import io.phial.node.cluster.RecordingViewStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;
@@ -26,7 +26,7 @@ class ShardLoopTest {
   private static final long TICK = 10_000_000L;
   private static final int TASKS = 64;
 
-  private final ShardsFixture parts = new ShardsFixture("n1", new RecordingStore());
+  private final ShardsFixture parts = new ShardsFixture("n1", new RecordingViewStore());
   private final View view = ShardsFixture.view("n1");
   private final String id = idOf(view, "n1", 0);
   private final ShardLoop shard = parts.shards.ofId(id);
@@ -56,7 +56,7 @@ class ShardLoopTest {
 
   /** How long after its last beat the first client of a shard is suspected. */
   private static long suspectedNanos(long restingTickNanos) {
-    ShardsFixture fresh = new ShardsFixture("n1", new RecordingStore());
+    ShardsFixture fresh = new ShardsFixture("n1", new RecordingViewStore());
     View own = ShardsFixture.view("n1");
     String first = idOf(own, "n1", 0);
     fresh.adopt(own);
@@ -87,7 +87,7 @@ class ShardLoopTest {
   @Test
   void shouldTickRarelyWhileItHoldsNobody() throws Exception {
     Vertx vertx = Vertx.vertx();
-    var empty = new ShardsFixture("n1", new RecordingStore());
+    var empty = new ShardsFixture("n1", new RecordingViewStore());
     ShardLoop alone = empty.shards.ofId(id);
     try {
       await(empty.start(vertx));

@@ -29,7 +29,7 @@ import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.StreamPacket;
 import io.phial.node.cluster.RecordingBus;
-import io.phial.node.cluster.RecordingStore;
+import io.phial.node.cluster.RecordingViewStore;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.CoreOptionsMapper;
@@ -39,10 +39,10 @@ import io.phial.node.eventloop.Loop;
 import io.phial.node.eventloop.VertxLoop;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.gossip.MembershipSource;
-import io.phial.node.replication.MemoriesFixture;
+import io.phial.node.replication.ReplicatedStoresFixture;
 import io.phial.node.view.SlotOwners;
 import io.phial.protocol.SessionMasterSecret;
-import io.phial.protocol.Tickets;
+import io.phial.protocol.SessionTickets;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;
@@ -73,14 +73,14 @@ public final class ShardsFixture {
   /** The time that passes while an event is published. */
   long publishNanos;
 
-  private final RecordingStore store;
-  private final MemoriesFixture stores = new MemoriesFixture();
+  private final RecordingViewStore store;
+  private final ReplicatedStoresFixture stores = new ReplicatedStoresFixture();
   private final ClientStore clients =
       new ClientStore(
           stores.node("n1").start().replicatedStore,
           Nanos.SECOND,
-          new RecordingStore(),
-          new RecordingStore(),
+          new RecordingViewStore(),
+          new RecordingViewStore(),
           task -> {});
   private final Takeover takeover;
   private final ArrayDeque<Runnable> reads = new ArrayDeque<>();
@@ -89,11 +89,11 @@ public final class ShardsFixture {
   private int lastConnection;
   private volatile boolean isStarted;
 
-  public ShardsFixture(String id, RecordingStore store) {
+  public ShardsFixture(String id, RecordingViewStore store) {
     this(id, store, Map.of());
   }
 
-  ShardsFixture(String id, RecordingStore store, Map<String, String> settings) {
+  ShardsFixture(String id, RecordingViewStore store, Map<String, String> settings) {
     this.id = id;
     this.store = store;
     Map<String, String> all = new HashMap<>(Map.of("node.id", id, "node.event-loops", "2"));
@@ -287,7 +287,8 @@ public final class ShardsFixture {
   }
 
   void datagramBeat(int session, int sequence) {
-    report(new Report.Beat(new Sender.Datagram(session, Tickets.NONE, sequence), new byte[0]));
+    report(
+        new Report.Beat(new Sender.Datagram(session, SessionTickets.NONE, sequence), new byte[0]));
   }
 
   /** Opens a connection, and returns the report that describes it. */

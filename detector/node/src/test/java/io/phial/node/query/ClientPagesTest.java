@@ -10,7 +10,7 @@ import io.phial.node.api.ClientJson;
 import io.phial.node.api.ClientsQuery;
 import io.phial.node.api.ClientsResponse;
 import io.phial.node.auth.Rights;
-import io.phial.node.cluster.RecordingStore;
+import io.phial.node.cluster.RecordingViewStore;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.ShardsFixture;
 import io.vertx.core.Future;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 class ClientPagesTest {
   private static final int CLIENTS = 9_000;
 
-  private final ShardsFixture parts = new ShardsFixture("n1", new RecordingStore());
+  private final ShardsFixture parts = new ShardsFixture("n1", new RecordingViewStore());
   private final ClientPages pages = new ClientPages(parts.shards, "n1");
   private final Vertx vertx = Vertx.vertx();
 
@@ -66,7 +66,7 @@ class ClientPagesTest {
   }
 
   private Future<ClientsResponse> page(ClientsQuery query) {
-    return pages.page(query).map(PartialResult::value);
+    return pages.page(query).map(NodeResult::value);
   }
 
   private static <T> T answer(Future<T> page) {

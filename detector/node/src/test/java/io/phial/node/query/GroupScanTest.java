@@ -15,7 +15,7 @@ class GroupScanTest implements GroupScan.Source {
   private static final int SLOTS = 7;
 
   private final GroupScan scan = new GroupScan();
-  private final List<Promise<PartialResult<GroupsResponse>>> scans = new ArrayList<>();
+  private final List<Promise<NodeResult<GroupsResponse>>> scans = new ArrayList<>();
   private int clients = 100;
 
   /** Both scans end at once, so only the number of clients tells them apart. */
@@ -39,8 +39,8 @@ class GroupScanTest implements GroupScan.Source {
 
   @Test
   void shouldNotCallACountCompleteThatLacksANewGroup() {
-    Future<PartialResult<GroupsResponse>> before = scan.get(this, of("a"));
-    Future<PartialResult<GroupsResponse>> meanwhile = scan.get(this, of("a", "b"));
+    Future<NodeResult<GroupsResponse>> before = scan.get(this, of("a"));
+    Future<NodeResult<GroupsResponse>> meanwhile = scan.get(this, of("a", "b"));
     finish(of("a"));
 
     assertThat(before.result().slots()).isEqualTo(SLOTS);
@@ -56,13 +56,11 @@ class GroupScanTest implements GroupScan.Source {
   }
 
   private void finish(GroupCounts.Query query) {
-    scans
-        .get(scans.size() - 1)
-        .complete(new PartialResult<>(new GroupCounts(query).answer(), SLOTS));
+    scans.get(scans.size() - 1).complete(new NodeResult<>(new GroupCounts(query).answer(), SLOTS));
   }
 
   @Override
-  public Future<PartialResult<GroupsResponse>> count(GroupCounts.Query query) {
+  public Future<NodeResult<GroupsResponse>> count(GroupCounts.Query query) {
     scans.add(Promise.promise());
     return scans.get(scans.size() - 1).future();
   }

@@ -16,8 +16,8 @@ import io.phial.node.api.GroupsResponse;
 import io.phial.node.api.GroupsResponse.Group;
 import io.phial.node.auth.Rights;
 import io.phial.node.cluster.ClusterBackend;
-import io.phial.node.cluster.RecordingStore;
-import io.phial.node.database.NodeStateTables;
+import io.phial.node.cluster.RecordingViewStore;
+import io.phial.node.database.SavedNodeState;
 import io.phial.node.owner.ShardsFixture;
 import io.phial.protocol.FailedCheck;
 import io.vertx.core.Vertx;
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 /** Counts groups on two nodes with two shards each. */
 class GroupsTest {
   private final Vertx vertx = Vertx.vertx();
-  private final RecordingStore store = new RecordingStore();
+  private final RecordingViewStore store = new RecordingViewStore();
   private final ShardsFixture first = new ShardsFixture("n1", store);
   private final ShardsFixture second = new ShardsFixture("n2", store);
   private final View view = ShardsFixture.view("n1", "n2");
@@ -55,7 +55,7 @@ class GroupsTest {
         parts.shards,
         new ClusterBackend(store, parts.bus, null),
         ShardsFixture.members(() -> new GossipLoop.Snapshot(members, false, true, 1)),
-        () -> NodeStateTables.NONE,
+        () -> SavedNodeState.NONE,
         List::of);
   }
 

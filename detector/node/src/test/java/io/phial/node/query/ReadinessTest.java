@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.membership.net.GossipLoop;
 import io.phial.node.NodeFixture;
 import io.phial.node.cluster.ClusterBackend;
-import io.phial.node.cluster.RecordingStore;
-import io.phial.node.database.NodeStateTables;
+import io.phial.node.cluster.RecordingViewStore;
+import io.phial.node.database.SavedNodeState;
 import io.phial.node.owner.ShardsFixture;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** A node that is not ready gets no new clients. If no node is ready, no beats arrive. */
 class ReadinessTest {
   private final Vertx vertx = Vertx.vertx();
-  private final RecordingStore store = new RecordingStore();
+  private final RecordingViewStore store = new RecordingViewStore();
   private final ShardsFixture parts = new ShardsFixture("n1", store);
   private GossipLoop.Snapshot gossip = gossip(false, true);
   private final ClusterQueries queries =
@@ -28,7 +28,7 @@ class ReadinessTest {
           parts.shards,
           new ClusterBackend(store, parts.bus, null),
           ShardsFixture.members(() -> gossip),
-          () -> NodeStateTables.NONE,
+          () -> SavedNodeState.NONE,
           () -> List.of("a problem"));
 
   @BeforeEach

@@ -12,8 +12,8 @@ import io.phial.node.api.SummaryResponse;
 import io.phial.node.api.TraceResponse;
 import io.phial.node.auth.Rights;
 import io.phial.node.cluster.ClusterBackend;
-import io.phial.node.cluster.RecordingStore;
-import io.phial.node.database.NodeStateTables;
+import io.phial.node.cluster.RecordingViewStore;
+import io.phial.node.database.SavedNodeState;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.owner.ShardsFixture;
 import io.vertx.core.Future;
@@ -33,7 +33,7 @@ class SummaryAndTracesTest {
   private static final long SECOND = 1_000_000_000L;
 
   private final Vertx vertx = Vertx.vertx();
-  private final RecordingStore store = new RecordingStore();
+  private final RecordingViewStore store = new RecordingViewStore();
   private final View view = ShardsFixture.view("n1", "n2", "n3");
   private final ShardsFixture first = new ShardsFixture("n1", store);
   private final ShardsFixture second = new ShardsFixture("n2", store);
@@ -44,7 +44,7 @@ class SummaryAndTracesTest {
           first.bus,
           "test",
           queries,
-          () -> NodeReport.of("n1", first.shards, members(first), List.of()));
+          () -> NodeSummary.of("n1", first.shards, members(first), List.of()));
 
   private static MembershipSource members(ShardsFixture node) {
     List<PeerStatus> all =
@@ -75,7 +75,7 @@ class SummaryAndTracesTest {
             node.shards,
             new ClusterBackend(store, node.bus, null),
             members(node),
-            () -> NodeStateTables.NONE,
+            () -> SavedNodeState.NONE,
             () -> List.of("problem of " + node.id));
     started.serve();
     node.adopt(view);

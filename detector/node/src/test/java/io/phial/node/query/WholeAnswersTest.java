@@ -13,8 +13,8 @@ import io.phial.node.api.ClientsQuery;
 import io.phial.node.api.NodeQueries.UndecidedException;
 import io.phial.node.auth.Rights;
 import io.phial.node.cluster.ClusterBackend;
-import io.phial.node.cluster.RecordingStore;
-import io.phial.node.database.NodeStateTables;
+import io.phial.node.cluster.RecordingViewStore;
+import io.phial.node.database.SavedNodeState;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventJournal.Stamped;
 import io.phial.node.events.EventOrigin;
@@ -38,7 +38,7 @@ class WholeAnswersTest {
   private static final Duration SOON = Duration.ofMillis(20);
 
   private final Vertx vertx = Vertx.vertx();
-  private final RecordingStore store = new RecordingStore();
+  private final RecordingViewStore store = new RecordingViewStore();
   private final ShardsFixture first = new ShardsFixture("n1", store);
   private final ShardsFixture second = new ShardsFixture("n2", store);
   private final View view = ShardsFixture.view("n1", "n2");
@@ -56,7 +56,7 @@ class WholeAnswersTest {
         parts.shards,
         new ClusterBackend(store, parts.bus, null),
         ShardsFixture.members(this::gossip),
-        () -> NodeStateTables.NONE,
+        () -> SavedNodeState.NONE,
         List::of);
   }
 

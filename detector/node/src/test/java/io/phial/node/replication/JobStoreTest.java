@@ -16,8 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class JobStoreTest {
-  private final MemoriesFixture stores = new MemoriesFixture();
-  private List<MemoriesFixture.Node> nodes = List.of();
+  private final ReplicatedStoresFixture stores = new ReplicatedStoresFixture();
+  private List<ReplicatedStoresFixture.Node> nodes = List.of();
 
   private static ClientRecord job(Verdict verdict) {
     ClientSpec spec = ClientSpec.of("backup").withSchedule(new Schedule("@daily", "", 0, 0, 0));
@@ -30,7 +30,7 @@ final class JobStoreTest {
     var nodes = List.of(stores.node("n1"), stores.node("n2"));
     var facts =
         nodes.stream().map(it -> new JobStore(it.replicatedStore, SECOND, ids -> {})).toList();
-    nodes.forEach(MemoriesFixture.Node::start);
+    nodes.forEach(ReplicatedStoresFixture.Node::start);
     var run = new JobReport(Step.SUCCESS, SECOND, 0, "", "", new byte[0]);
     facts.get(0).save(job(Verdict.ALIVE), List.of(run));
     stores.pass(5_000);
@@ -50,7 +50,7 @@ final class JobStoreTest {
     nodes = List.of(stores.node("n1"), stores.node("n2"), stores.node("n3"));
     var facts =
         nodes.stream().map(it -> new JobStore(it.replicatedStore, 60 * SECOND, ids -> {})).toList();
-    nodes.forEach(MemoriesFixture.Node::start);
+    nodes.forEach(ReplicatedStoresFixture.Node::start);
     facts.get(0).save(job(Verdict.ALIVE), run(Step.SUCCESS));
     stores.pass(5_000);
     facts.forEach(it -> it.take("backup"));

@@ -3,7 +3,7 @@ package io.phial.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.phial.node.replication.MemoriesFixture.Node;
+import io.phial.node.replication.ReplicatedStoresFixture.Node;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /** Two of three nodes leave in order. The third crashes, and the two return without it. */
 class QuorumMembersTest {
-  private final MemoriesFixture f = new MemoriesFixture();
+  private final ReplicatedStoresFixture f = new ReplicatedStoresFixture();
   private List<Node> returned = List.of();
 
   @BeforeEach

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.core.placement.Slots;
 import io.phial.core.replication.ReplicationLane;
 import io.phial.core.replication.Row;
-import io.phial.node.replication.MemoriesFixture.Node;
+import io.phial.node.replication.ReplicatedStoresFixture.Node;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests how the states of services get from one disk to the next owner. */
 final class ServiceRowsTest {
-  private final MemoriesFixture stores = new MemoriesFixture();
+  private final ReplicatedStoresFixture stores = new ReplicatedStoresFixture();
   private final Node n1 = stores.node("n1").start();
   private final Node n2 = stores.node("n2").start();
 

@@ -20,7 +20,7 @@ import io.phial.core.routing.ConnectionListener;
 import io.phial.core.routing.Router;
 import io.phial.core.spec.ClientSpec;
 import io.phial.membership.wire.StreamPacket;
-import io.phial.node.cluster.RecordingStore;
+import io.phial.node.cluster.RecordingViewStore;
 import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.eventloop.DedicatedEventLoop;
@@ -30,7 +30,7 @@ import io.phial.node.events.VerdictEvent;
 import io.phial.node.owner.ClientStore;
 import io.phial.node.owner.Shards;
 import io.phial.node.owner.ShardsFixture;
-import io.phial.node.replication.MemoriesFixture;
+import io.phial.node.replication.ReplicatedStoresFixture;
 import io.phial.node.sockets.AdmissionBacklog;
 import io.phial.protocol.SessionMasterSecret;
 import io.vertx.core.Vertx;
@@ -54,13 +54,13 @@ class RoutingTest {
   private final List<Reply.Refused> refusals = new CopyOnWriteArrayList<>();
   private Routing routing;
   private Shards shards;
-  private final MemoriesFixture stores = new MemoriesFixture();
+  private final ReplicatedStoresFixture stores = new ReplicatedStoresFixture();
   private final ClientStore clients =
       new ClientStore(
           stores.node("n1").start().replicatedStore,
           SECOND,
-          new RecordingStore(),
-          new RecordingStore(),
+          new RecordingViewStore(),
+          new RecordingViewStore(),
           task -> routing.withTakeover(task));
 
   private void start() throws Exception {

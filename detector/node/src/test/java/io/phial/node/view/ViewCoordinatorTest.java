@@ -11,7 +11,7 @@ import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.FormatLevels;
 import io.phial.membership.wire.NodeInfo;
-import io.phial.node.cluster.RecordingStore;
+import io.phial.node.cluster.RecordingViewStore;
 import io.phial.node.owner.ShardsFixture;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class ViewCoordinatorTest {
   private static final long SECOND = 1_000_000_000L;
 
-  private final RecordingStore store = new RecordingStore();
+  private final RecordingViewStore store = new RecordingViewStore();
   private final List<View> adopted = new ArrayList<>();
   private final List<@Nullable View> before = new ArrayList<>();
   private long nowNanos = Long.MAX_VALUE - 3 * SECOND;

@@ -54,8 +54,8 @@ final class BrokerConnection {
     options.setClientId(clientId).setAutoKeepAlive(false);
     options.setMaxMessageSize(2 * PacketTruncator.BYTES_MAX);
     options.setConnectTimeout(SILENT_TICKS_MAX * BrokerConnector.TICK_MILLIS);
-    options.getWillOptions().setTopic(RetainedStatuses.AVAILABILITY).setRetain(true);
-    options.getWillOptions().setMessageBytes(Buffer.buffer(RetainedStatuses.OFFLINE));
+    options.getWillOptions().setTopic(RetainedStatusPublisher.AVAILABILITY).setRetain(true);
+    options.getWillOptions().setMessageBytes(Buffer.buffer(RetainedStatusPublisher.OFFLINE));
     if (!settings.username().isEmpty()) {
       options.setUsername(settings.username());
     }
@@ -160,7 +160,7 @@ final class BrokerConnection {
   void close() {
     closed = true;
     // A broker discards the last will of a client that disconnects in order.
-    retain(RetainedStatuses.AVAILABILITY, RetainedStatuses.OFFLINE);
+    retain(RetainedStatusPublisher.AVAILABILITY, RetainedStatusPublisher.OFFLINE);
     client.disconnect();
   }
 }

@@ -80,7 +80,7 @@ public final class BrokerConnector {
   private final IngressCounters counters;
   private final ReportSink sink;
   private final ClientProfiles profiles;
-  private final RetainedStatuses statuses;
+  private final RetainedStatusPublisher statuses;
   private final MeterRegistry meters;
   private final AtomicInteger requests = new AtomicInteger();
 
@@ -125,7 +125,8 @@ public final class BrokerConnector {
     List.of("ignored", "unmatched", "retained", "offline").forEach(this::leftOut);
     // It needs no right to beat, because it puts its prefix before each id.
     var rights = new Rights("", List.of(), settings.published(), false, Long.MAX_VALUE);
-    this.statuses = new RetainedStatuses(loop, feed, rights, slots::isConfirmed, counters.unsent);
+    this.statuses =
+        new RetainedStatusPublisher(loop, feed, rights, slots::isConfirmed, counters.unsent);
     Gauge.builder("phial.broker.connected", () -> connected ? 1 : 0).register(meters);
   }
 
@@ -179,7 +180,8 @@ public final class BrokerConnector {
 
   private List<String> filters() {
     Set<String> filters =
-        new LinkedHashSet<>(List.of(RetainedStatuses.AVAILABILITY, RetainedStatuses.FILTER));
+        new LinkedHashSet<>(
+            List.of(RetainedStatusPublisher.AVAILABILITY, RetainedStatusPublisher.FILTER));
     settings.willTopics().forEach(pattern -> filters.add(pattern.filter()));
     settings.topics().forEach(pattern -> filters.add(pattern.filter()));
     return List.copyOf(filters);
@@ -342,7 +344,7 @@ public final class BrokerConnector {
 
     @Override
     public void onMessage(String topic, Buffer payload, boolean retained) {
-      echoed |= !retained && topic.equals(RetainedStatuses.AVAILABILITY);
+      echoed |= !retained && topic.equals(RetainedStatusPublisher.AVAILABILITY);
       if (!statuses.take(topic, payload)) {
         interpret(topic, payload, retained);
       }

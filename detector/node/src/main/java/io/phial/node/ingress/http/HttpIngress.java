@@ -14,7 +14,7 @@ import io.phial.core.report.Sender;
 import io.phial.core.spec.ClientSpec;
 import io.phial.node.auth.Rights;
 import io.phial.node.ingress.BeatUrlParameters;
-import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.ingress.BeatUrlParameters.InvalidParameterException;
 import io.phial.node.ingress.ClientProfiles;
 import io.phial.node.ingress.HttpProblem;
 import io.phial.node.ingress.IngressCounters;
@@ -102,11 +102,11 @@ public final class HttpIngress {
    * @param parameters the decoded query parameters and {@code id}
    * @param rights the caller has checked that these cover the id
    * @param sinceNanos the earliest time at which the request may have arrived
-   * @throws Unreadable if the id is reserved or a duration is out of range
+   * @throws InvalidParameterException if the id is reserved or a duration is out of range
    */
   public void take(
       HttpServerRequest request, Map<String, String> parameters, Rights rights, long sinceNanos)
-      throws Unreadable {
+      throws InvalidParameterException {
     String id = BeatUrlParameters.id(Objects.requireNonNull(parameters.get("id")));
     boolean isCheck = parameters.containsKey("check");
     String failure = parameters.getOrDefault("failure", isCheck ? "check failed" : null);
@@ -155,10 +155,10 @@ public final class HttpIngress {
    * Handles the results of a client's checks. The answer does not wait for the owner, because the
    * client's next beat may be waiting for it.
    *
-   * @throws Unreadable if the id is reserved or the results are invalid
+   * @throws InvalidParameterException if the id is reserved or the results are invalid
    */
   public void takeChecks(HttpServerRequest request, Map<String, String> parameters)
-      throws Unreadable {
+      throws InvalidParameterException {
     String id = BeatUrlParameters.id(Objects.requireNonNull(parameters.get("id")));
     CheckResults results =
         ChecksLine.decode(
@@ -168,7 +168,7 @@ public final class HttpIngress {
                 parameters.getOrDefault("period", ""),
                 parameters.getOrDefault("reason", "")));
     if (results == null) {
-      throw new Unreadable(
+      throw new InvalidParameterException(
           "count, failed and a period of 1ms to 24h are required, and failed must have at most"
               + " count bits");
     }

@@ -284,7 +284,7 @@ final class MqttConnection extends RequestReplyConnection {
       silent = true;
       reportQuiet(millis);
       return 0;
-    } catch (BeatUrlParameters.Unreadable e) {
+    } catch (BeatUrlParameters.InvalidParameterException e) {
       counters().malformed.increment();
       beat(NO_PAYLOAD);
       return CODE_PAYLOAD_INVALID;

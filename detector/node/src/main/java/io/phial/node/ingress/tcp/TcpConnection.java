@@ -506,7 +506,7 @@ final class TcpConnection extends ClientConnection
         writeAnswer();
         reportAlone(ingress.sink(), run);
         say("OK\n");
-      } catch (BeatUrlParameters.Unreadable e) {
+      } catch (BeatUrlParameters.InvalidParameterException e) {
         counters().logRefused(id, address(), String.valueOf(e.getMessage()));
         onError(String.valueOf(e.getMessage()), false);
       }

@@ -13,8 +13,8 @@ import io.phial.protocol.BeatCodec;
 import io.phial.protocol.CheckResults;
 import io.phial.protocol.SessionKey;
 import io.phial.protocol.SessionMasterSecret;
+import io.phial.protocol.SessionTickets;
 import io.phial.protocol.SignedRegistration;
-import io.phial.protocol.Tickets;
 import io.vertx.core.Future;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
@@ -139,29 +139,29 @@ public final class DatagramHandler implements DatagramPort.Receiver {
 
   /** Handles a hello, or a datagram that comes with its ticket. */
   private void onHeader(DatagramPort from, byte[] data, int length) {
-    long ticket = Tickets.read(data, length);
-    if (ticket == Tickets.NONE) {
+    long ticket = SessionTickets.read(data, length);
+    if (ticket == SessionTickets.NONE) {
       registrations.onDatagram(from, data, length);
       return;
     }
-    byte[] inner = Arrays.copyOfRange(data, Tickets.HEADER_BYTES, length);
+    byte[] inner = Arrays.copyOfRange(data, SessionTickets.HEADER_BYTES, length);
     if (!issuer.isOpen()
         && accept(from, BeatCodec.kindOf(inner, inner.length), inner, inner.length, ticket)) {
       issuer.tickets().put(BeatCodec.session(inner), ticket);
     } else {
       counters.badMac.increment();
-      from.answer(Tickets.rejection(data));
+      from.answer(SessionTickets.rejection(data));
     }
   }
 
   private void onSession(DatagramPort from, BeatCodec.Kind kind, byte[] data, int length) {
     if (issuer.isOpen()) {
-      if (!accept(from, kind, data, length, Tickets.NONE)) {
+      if (!accept(from, kind, data, length, SessionTickets.NONE)) {
         counters.badMac.increment();
         // Not while starting: the registration would be refused, and the client would back off.
         if (datagrams.canRoute(BeatCodec.session(data))) {
           // The key may be from an old secret. A client without a ticket then registers again.
-          from.answer(Tickets.request(data));
+          from.answer(SessionTickets.request(data));
         }
       }
       return;
@@ -169,12 +169,12 @@ public final class DatagramHandler implements DatagramPort.Receiver {
     int session = BeatCodec.session(data);
     for (int way = 0; way < TicketCache.WAYS; way++) {
       long ticket = issuer.tickets().get(session, way);
-      if (ticket != Tickets.NONE && accept(from, kind, data, length, ticket)) {
+      if (ticket != SessionTickets.NONE && accept(from, kind, data, length, ticket)) {
         return;
       }
     }
     counters.ticketRequests.increment();
-    from.answer(Tickets.request(data));
+    from.answer(SessionTickets.request(data));
   }
 
   /** Handles the datagram if it is authentic under any secret. Otherwise returns false. */

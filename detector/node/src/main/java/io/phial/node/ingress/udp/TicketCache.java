@@ -1,6 +1,6 @@
 package io.phial.node.ingress.udp;
 
-import io.phial.protocol.Tickets;
+import io.phial.protocol.SessionTickets;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -27,10 +27,10 @@ final class TicketCache {
     tickets = new long[sets * WAYS];
   }
 
-  /** Returns the session's ticket in this way, or {@link Tickets#NONE}. */
+  /** Returns the session's ticket in this way, or {@link SessionTickets#NONE}. */
   long get(int session, int way) {
     int at = first(session) + way;
-    return sessions[at] == session ? tickets[at] : Tickets.NONE;
+    return sessions[at] == session ? tickets[at] : SessionTickets.NONE;
   }
 
   /** Remembers a ticket that this node has issued or verified. */

@@ -23,7 +23,7 @@ import io.netty.handler.codec.http.websocketx.WebSocketHandshakeException;
 import io.netty.handler.codec.http.websocketx.WebSocketServerHandshaker13;
 import io.netty.util.ReferenceCountUtil;
 import io.phial.node.auth.Authenticator;
-import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.ingress.BeatUrlParameters.InvalidParameterException;
 import io.phial.node.ingress.ConnectionGuard;
 import io.phial.node.ingress.Denial;
 import io.phial.node.ingress.HttpProblem;
@@ -169,7 +169,7 @@ final class UpgradeHandler extends NettyConnection {
       } else {
         deny(claim.spec().id(), denial);
       }
-    } catch (Unreadable | WebSocketHandshakeException e) {
+    } catch (InvalidParameterException | WebSocketHandshakeException e) {
       Matcher id = ID.matcher(request.uri());
       if (id.find()) {
         ingress.counters().logRefused(id.group(1), address(), String.valueOf(e.getMessage()));

@@ -171,7 +171,7 @@ final class WebSocketConnection extends ClientConnection {
       silentNanos = heardNanos + millis * 1_000_000L;
       reportQuiet(millis);
       answer("ACK");
-    } catch (BeatUrlParameters.Unreadable e) {
+    } catch (BeatUrlParameters.InvalidParameterException e) {
       counters().malformed.increment();
       beat(NO_PAYLOAD);
       answer("ERR " + e.getMessage());

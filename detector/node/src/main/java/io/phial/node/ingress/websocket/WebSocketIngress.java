@@ -11,7 +11,7 @@ import io.phial.node.auth.OriginPolicy;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.ingress.AlternativeEndpoints;
 import io.phial.node.ingress.BeatUrlParameters;
-import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.ingress.BeatUrlParameters.InvalidParameterException;
 import io.phial.node.ingress.ClientProfiles;
 import io.phial.node.ingress.ConnectionIngress;
 import io.phial.node.routing.ReportSink;
@@ -149,9 +149,9 @@ public final class WebSocketIngress
   }
 
   WebSocketConnection.Claim claim(String path, @Nullable String query, String anonymousId)
-      throws Unreadable {
+      throws InvalidParameterException {
     if (!PATH.equals(path)) {
-      throw new Unreadable("path must be " + PATH);
+      throw new InvalidParameterException("path must be " + PATH);
     }
     Map<String, String> parameters = BeatUrlParameters.parameters(query, PARAMETERS);
     String given = parameters.get("id");
@@ -159,11 +159,11 @@ public final class WebSocketIngress
     String id = given == null ? anonymousId : BeatUrlParameters.id(given);
     String count = parameters.getOrDefault("count", "any");
     if (!count.equals("any") && !count.equals("messages")) {
-      throw new Unreadable("count must be any or messages");
+      throw new InvalidParameterException("count must be any or messages");
     }
     ClientSpec declared = BeatUrlParameters.spec(id, Transport.TCP, parameters);
     if (!ClientIds.isInterval(declared.intervalNanos() / 1_000_000)) {
-      throw new Unreadable("interval must be 10ms to 24h over WebSocket");
+      throw new InvalidParameterException("interval must be 10ms to 24h over WebSocket");
     }
     long interval =
         declared.intervalNanos() > 0 ? declared.intervalNanos() : options().intervalNanos();

@@ -16,8 +16,8 @@ import io.phial.protocol.RegistrationMessage.Hello;
 import io.phial.protocol.RegistrationMessage.Refused;
 import io.phial.protocol.RegistrationMessage.Welcome;
 import io.phial.protocol.SessionKey;
+import io.phial.protocol.SessionTickets;
 import io.phial.protocol.SignedRegistration;
-import io.phial.protocol.Tickets;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -82,8 +82,8 @@ class UdpAccessControlTest {
     NodeFixture.await(ingress.stop());
     listen(new SessionIssuer(secrets, true, 1, sink, sink.profiles));
     byte[] beat = BeatCodec.beat(key, SESSION, 1);
-    assertThat(ask(beat)).isEqualTo(Tickets.request(beat));
-    assertRejected(Tickets.attach(ticket, beat));
+    assertThat(ask(beat)).isEqualTo(SessionTickets.request(beat));
+    assertRejected(SessionTickets.attach(ticket, beat));
     assertThat(sink.calls).isEmpty();
   }
 
@@ -121,10 +121,10 @@ class UdpAccessControlTest {
   @Test
   void shouldAskForATicketOnceAndKeepItBesideAnother() throws Exception {
     byte[] beat = BeatCodec.beat(key, SESSION, 1);
-    assertThat(ask(beat)).isEqualTo(Tickets.request(beat));
-    assertThat(ack(Tickets.attach(ticket, beat)).renewKey()).isFalse();
+    assertThat(ask(beat)).isEqualTo(SessionTickets.request(beat));
+    assertThat(ack(SessionTickets.attach(ticket, beat)).renewKey()).isFalse();
     byte[] other = BeatCodec.beat(secrets.get().keyOfId("b"), SESSION, 1);
-    assertThat(ask(Tickets.attach(secrets.get().ticket("b", SESSION), other))).hasSize(10);
+    assertThat(ask(SessionTickets.attach(secrets.get().ticket("b", SESSION), other))).hasSize(10);
     assertThat(ack(beat)).isNotNull();
     assertThat(ask(other)).hasSize(10);
   }
@@ -132,13 +132,13 @@ class UdpAccessControlTest {
   @Test
   void shouldAcceptNoOtherSessionAndNoKeyOfAnOpenNode() throws Exception {
     byte[] open = BeatCodec.goodbye(secrets.get().keyOf(SESSION), SESSION, 1);
-    assertRejected(Tickets.attach(ticket, BeatCodec.goodbye(key, SESSION + 1, 1)));
-    assertRejected(Tickets.attach(ticket, open));
-    send(Tickets.attach(ticket, new byte[0]));
+    assertRejected(SessionTickets.attach(ticket, BeatCodec.goodbye(key, SESSION + 1, 1)));
+    assertRejected(SessionTickets.attach(ticket, open));
+    send(SessionTickets.attach(ticket, new byte[0]));
     for (int length = 10; length < 150; length += 9) {
-      assertRejected(Tickets.attach(ticket, new byte[length]));
+      assertRejected(SessionTickets.attach(ticket, new byte[length]));
     }
-    assertThat(ask(open)).isEqualTo(Tickets.request(open));
+    assertThat(ask(open)).isEqualTo(SessionTickets.request(open));
     assertThat(sink.calls).isEmpty();
     assertThat(meters.get("phial_ingress_errors").counter().count()).isZero();
   }
@@ -149,7 +149,7 @@ class UdpAccessControlTest {
     byte[] beat = BeatCodec.beat(key, SESSION, 1);
     rewrite("broken", "failed");
     rewrite(OLD + NEW, "changed");
-    assertThat(ack(Tickets.attach(ticket, beat)).renewKey()).isFalse();
+    assertThat(ack(SessionTickets.attach(ticket, beat)).renewKey()).isFalse();
 
     rewrite(NEW + OLD, "changed");
     assertThat(ack(beat).renewKey()).isTrue();
@@ -158,7 +158,7 @@ class UdpAccessControlTest {
 
     rewrite(NEW, "changed");
     assertThat(ack(beat)).isNull();
-    assertRejected(Tickets.attach(ticket, beat));
+    assertRejected(SessionTickets.attach(ticket, beat));
     assertNeedsToken(SignedRegistration.encode(HELLO, key));
   }
 
@@ -167,7 +167,7 @@ class UdpAccessControlTest {
     var throttled = meters.get("phial_ingress_throttled").counter();
     long beganNanos = System.nanoTime();
     for (int counter = 1; counter < 30_000 && throttled.count() < 100; counter++) {
-      send(Tickets.attach(ticket, BeatCodec.beat(key, SESSION, counter)));
+      send(SessionTickets.attach(ticket, BeatCodec.beat(key, SESSION, counter)));
       if (counter % 50 == 0) {
         // Wait for the node, so that the kernel drops nothing.
         double sent = counter;
@@ -184,7 +184,7 @@ class UdpAccessControlTest {
     socket.setSoTimeout(20_000);
     key = secrets.get().keyOfId("bank/a");
     long other = secrets.get().ticket("bank/a", SESSION);
-    assertThat(ack(Tickets.attach(other, BeatCodec.beat(key, SESSION, 1)))).isNotNull();
+    assertThat(ack(SessionTickets.attach(other, BeatCodec.beat(key, SESSION, 1)))).isNotNull();
   }
 
   private void rewrite(String text, String result) throws Exception {
@@ -196,7 +196,7 @@ class UdpAccessControlTest {
   }
 
   private void assertRejected(byte[] data) throws IOException {
-    assertThat(ask(data)).isEqualTo(Arrays.copyOf(data, Tickets.HEADER_BYTES));
+    assertThat(ask(data)).isEqualTo(Arrays.copyOf(data, SessionTickets.HEADER_BYTES));
   }
 
   private void assertNeedsToken(byte[] hello) throws IOException {

@@ -13,7 +13,7 @@ import io.phial.protocol.BeatCodec;
 import io.phial.protocol.RegistrationMessage;
 import io.phial.protocol.SessionKey;
 import io.phial.protocol.SessionMasterSecret;
-import io.phial.protocol.Tickets;
+import io.phial.protocol.SessionTickets;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -168,11 +168,11 @@ class UdpIngressTest {
     byte[] wrong = BeatCodec.beat(KEY, SESSION, 1);
     wrong[9] ^= 1;
     send(wrong);
-    assertThat(receive()).isEqualTo(Tickets.request(wrong));
+    assertThat(receive()).isEqualTo(SessionTickets.request(wrong));
     byte[] goodbye = BeatCodec.goodbye(KEY, SESSION, 1);
     goodbye[13] ^= 1;
     send(goodbye);
-    assertThat(receive()).isEqualTo(Tickets.request(goodbye));
+    assertThat(receive()).isEqualTo(SessionTickets.request(goodbye));
     for (int length = 0; length < 10; length++) {
       send(Arrays.copyOf(BeatCodec.beat(KEY, SESSION, 1), length));
     }
@@ -201,7 +201,7 @@ class UdpIngressTest {
       if (i % 50 == 0) {
         send(BeatCodec.beat(KEY, SESSION, i));
         byte[] ack = receive();
-        while (ack.length == Tickets.REQUEST_BYTES) {
+        while (ack.length == SessionTickets.REQUEST_BYTES) {
           ack = receive(); // Some noise looks like a beat with a wrong MAC.
         }
         assertThat(BeatCodec.readAck(KEY, i, ack, ack.length)).isNotNull();

@@ -1,0 +1,411 @@
+package io.phial.core.owner;
+
+import static io.phial.Verdict.ALIVE;
+import static io.phial.Verdict.DEAD;
+import static io.phial.Verdict.LEFT;
+import static io.phial.Verdict.SUSPECT;
+import static io.phial.common.Nanos.SECOND;
+import static io.phial.core.owner.ClusterFixture.ID;
+import static io.phial.core.owner.ClusterFixture.goodbye;
+import static io.phial.core.owner.ClusterFixture.http;
+import static io.phial.core.owner.ClusterFixture.tcp;
+import static io.phial.core.owner.ClusterFixture.udp;
+import static io.phial.core.report.Reply.APPLIED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.owner.ClusterFixture.Connection;
+import io.phial.core.owner.ClusterFixture.Store;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Message;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Reply.Status;
+import io.phial.core.report.Report;
+import io.phial.core.routing.Router;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests that a durable report is confirmed only once it is on disk, and that no outdated report
+ * undoes it.
+ */
+class DurableReportHandlerTest {
+  private final ClusterFixture f = new ClusterFixture();
+
+  @Test
+  void shouldConfirmOnlyWhatTheDisksHave() {
+    f.n3.request(http(udp(1)));
+    f.store = Store.SLOW;
+    List<Reply> replies = f.n3.request(goodbye());
+    f.pass(2_000);
+    assertThat(f.verdict()).isEqualTo(LEFT);
+    assertThat(replies).isEmpty();
+    f.store = Store.UP;
+    f.pass(10);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.records.get(ID).verdict()).isEqualTo(LEFT);
+  }
+
+  @Test
+  void shouldAnswerAPlainBeatWithoutTheStore() {
+    f.store = Store.SLOW;
+    assertThat(f.n3.request(http(udp(1)))).containsExactly(APPLIED);
+  }
+
+  @Test
+  void shouldNeverConfirmAGoodbyeWithoutADisk() {
+    f.n3.request(http(udp(1)));
+    f.store = Store.AWAY;
+    List<Reply> replies = f.n3.request(goodbye());
+    f.pass(20_000);
+    assertThat(replies).containsExactly(Router.NOT_REACHED);
+  }
+
+  @Test
+  void shouldConfirmARunOnlyWhenTheDisksHaveItAndWithoutTheStore() {
+    f.store = Store.AWAY;
+    f.disks = Store.SLOW;
+    List<Reply> replies = f.n3.request(ClusterFixture.success());
+    f.pass(6_000);
+    assertThat(replies).isEmpty();
+    f.disks = Store.UP;
+    f.pass(10);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.runs).extracting(JobReport::step).containsExactly(Report.Run.Step.SUCCESS);
+    assertThat(f.records).isEmpty();
+  }
+
+  @Test
+  void shouldRefuseARunThatNoDiskHasStored() {
+    f.disks = Store.AWAY;
+    assertThat(f.n3.request(ClusterFixture.success()))
+        .singleElement()
+        .isInstanceOfSatisfying(
+            Reply.Refused.class,
+            refused -> assertThat(refused.cause()).isEqualTo(Reply.Refused.Cause.UNDELIVERED));
+  }
+
+  @Test
+  void shouldHearANodeThatRestartedWithItsClockSetBack() {
+    assertThat(f.n3.request(http(udp(1)))).containsExactly(APPLIED);
+    f.clockErrorMillis = -3_600_000;
+    ClusterFixture.Node restarted = f.start("n3");
+    f.gossip();
+    f.adopt(f.view);
+    List<Reply> replies = restarted.request(goodbye());
+    f.pass(7_000);
+    assertThat(replies).containsExactly(APPLIED);
+  }
+
+  @Test
+  void shouldTakeAGoodbyeToTheNextOwner() {
+    int session = f.n3.register(udp(1));
+    f.n1.isFrozen = true;
+    f.pass(2_000);
+    List<Reply> replies = f.n3.goodbye(session, 1);
+    f.pass(3_000);
+    assertThat(replies).isEmpty();
+    f.kill(f.n1);
+    assertThat(replies).containsExactly(APPLIED);
+    f.pass(30_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
+
+  @Test
+  void shouldTakeAnAnnouncedSilenceToTheNextOwnerWithItsEnd() {
+    int session = f.n3.register(udp(1));
+    f.n1.isFrozen = true;
+    List<Reply> replies = f.n3.quiet(session, 1, 30_000);
+    f.pass(5_000);
+    f.store = Store.SLOW;
+    f.kill(f.n1);
+    f.pass(1_000);
+    f.store = Store.UP;
+    f.pass(24_000);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+    f.pass(12_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldRetryADurableReportAfterItsSenderHasStoppedWaiting() {
+    Connection client = f.n3.connect(tcp(1));
+    f.n1.isFrozen = true;
+    List<Reply> replies = client.goodbye();
+    f.pass(20_000);
+    f.kill(f.n1);
+    assertThat(replies).containsExactly(Router.NOT_REACHED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
+
+  @Test
+  void shouldGiveUpAndCountAfterAMinute() {
+    f.n1.isFrozen = true;
+    List<Reply> beat = f.n3.request(http(udp(1)));
+    f.n3.request(goodbye());
+    f.pass(2_300);
+    assertThat(beat).containsExactly(Router.NOT_REACHED);
+    assertThat(f.n3.router.requestsWaiting()).isOne();
+    f.pass(58_000);
+    assertThat(f.n3.router.requestsWaiting()).isZero();
+    assertThat(f.n3.outcomes).containsOnlyOnce(Router.Outcome.ABANDONED);
+  }
+
+  @Test
+  void shouldBoundTheRequestsThatWait() {
+    f.n1.isFrozen = true;
+    IntStream.range(0, 100).forEach(i -> f.n3.request(goodbye()));
+    assertThat(f.n3.request(goodbye()))
+        .containsExactly(new Reply.Refused(Reply.Refused.Cause.UNDELIVERED, "busy", 1_000));
+    assertThat(f.n3.connect(tcp(1)).calls).containsExactly("busy");
+    assertThat(f.n3.router.requestsWaiting()).isEqualTo(100);
+  }
+
+  @Test
+  void shouldKeepRoomForAGoodbyeWhileBeatsPileUp() {
+    f.n3.request(http(udp(1)));
+    f.n1.isFrozen = true;
+    for (int i = 0; i < 100; i++) {
+      f.n3.request(new Report.BrokerMessage(udp(ClusterFixture.id(1), 0), true));
+      f.n3.request(http(udp(ClusterFixture.id(2), 0)));
+      f.n3.connect(tcp(1));
+    }
+    assertThat(f.n3.request(goodbye())).isEmpty();
+  }
+
+  @Test
+  void shouldReportTheFailureOfAClientWhoseOwnerDiedBeforeItSavedIt() {
+    Connection client = f.n3.connect(tcp(1));
+    f.records.clear();
+    f.n1.isFrozen = true;
+    List<Reply> replies = client.fail();
+    f.kill(f.n1);
+    f.pass(1_000);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldRepeatAGoodbyeWhenTheOwnerDiesBeforeItConfirms() {
+    int session = f.n3.register(udp(1));
+    f.store = Store.SLOW;
+    List<Reply> replies = f.n3.goodbye(session, 1);
+    f.kill(f.n1);
+    f.store = Store.UP;
+    f.pass(30_000);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
+
+  @Test
+  void shouldNotCallAClientUnknownBeforeItsRecordIsRead() {
+    f.n3.request(http(udp(1)));
+    f.store = Store.AWAY;
+    f.kill(f.n1);
+    List<Reply> replies = f.n3.request(goodbye());
+    f.pass(6_000);
+    assertThat(replies).isEmpty();
+    f.store = Store.UP;
+    f.pass(30_000);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
+
+  @Test
+  void shouldCallAClientUnknownThatNobodyHas() {
+    assertThat(f.n3.request(goodbye())).containsExactly(Status.UNKNOWN);
+  }
+
+  @Test
+  void shouldRepeatADurableReportThatFoundTheOwnersQueueFull() {
+    Connection client = f.n3.connect(tcp(1));
+    f.n1.isQueueFull = true;
+    List<Reply> replies = client.goodbye();
+    f.pass(500);
+    f.n1.isQueueFull = false;
+    f.pass(300);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldNotLetAGoodbyeOvertakeTheOpeningOfItsConnection(boolean isKnown) {
+    if (isKnown) {
+      f.n3.connect(tcp(1));
+    }
+    f.n1.isQueueFull = true;
+    Connection client = f.n3.connect(tcp(2));
+    f.n1.isQueueFull = false;
+    List<Reply> replies = client.goodbye();
+    f.pass(30_000);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
+
+  @Test
+  void shouldConfirmNothingRightAfterAStall() {
+    f.n3.request(http(udp(1)));
+    f.n1.isFrozen = true;
+    List<Reply> replies = f.n3.request(goodbye());
+    f.pass(3_000);
+    f.n1.isFrozen = false;
+    f.pass(1_500);
+    assertThat(replies).as("it may have been declared dead").isEmpty();
+    f.pass(1_000);
+    assertThat(replies).containsExactly(APPLIED);
+  }
+
+  @Test
+  void shouldKeepAGoodbyeThatCameAfterTheNextOwnerHadRead() {
+    f.n1.request(http(udp(1)));
+    f.adopt(f.drained(), f.n1);
+    f.pass(3_500);
+    List<Reply> replies = f.n1.request(goodbye());
+    f.adopt(f.view);
+    f.pass(30_000);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdict()).isEqualTo(LEFT);
+  }
+
+  @Test
+  void shouldNotLoseAJobsRunInAPlannedMove() {
+    f.n3.request(ClusterFixture.success());
+    f.pass(20_000);
+    f.store = Store.SLOW;
+    // The incarnation makes the next owner count the run once.
+    List<Reply> replies =
+        f.n3.request(
+            new Report.Run(
+                ClusterFixture.job(udp(7)),
+                Caller.UNKNOWN,
+                Report.Run.Step.SUCCESS,
+                0,
+                new byte[0]));
+    f.adopt(f.drained());
+    f.pass(1_000);
+    f.store = Store.UP;
+    f.pass(18_000);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, ALIVE);
+    f.pass(11_100);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldNotUndoAGoodbyeWithInputFromAStall() {
+    f.n3.request(http(udp(1)));
+    f.pass(500);
+    f.n3.request(goodbye());
+    f.pass(5_000);
+    assertThat(f.n2.request(http(udp(1)), 10 * SECOND)).containsExactly(Status.OUTDATED);
+    assertThat(f.n2.request(new Report.Register(udp(0), Caller.UNKNOWN), 10 * SECOND))
+        .singleElement()
+        .isInstanceOf(Reply.Refused.class);
+    f.n2.connect(tcp(0), 10 * SECOND);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+    f.n2.request(http(udp(1)), 4 * SECOND);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT, ALIVE);
+  }
+
+  @Test
+  void shouldNotEndASilenceWithAnOldBeatAtTheNextOwner() {
+    f.n3.request(http(udp(1), 60_000));
+    f.kill(f.n1);
+    f.pass(5_000);
+    assertThat(f.n3.request(http(udp(1)), 10 * SECOND)).containsExactly(Status.OUTDATED);
+    f.pass(50_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+  }
+
+  @Test
+  void shouldNotReviveTheDeadWithAnOldBeat() {
+    f.n3.request(http(udp(1)));
+    f.pass(15_000);
+    f.n2.request(http(udp(1)), 14 * SECOND);
+    f.kill(f.n1);
+    f.n3.request(http(udp(1)), 14 * SECOND);
+    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
+  }
+
+  @Test
+  void shouldNotReviveTheDeadWithACopyOfASilenceThatIsOver() {
+    f.n3.request(http(udp(1), 3_000));
+    f.pass(15_000);
+    f.kill(f.n1);
+    var copy = new Message.Delivery("n3", 0, http(udp(1), 3_000), f.now - 15 * SECOND, 0);
+    f.n2.owner.onDelivery(copy, f.now);
+    f.pass(10);
+    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
+  }
+
+  @Test
+  void shouldRetireAJobEvenIfTheRequestMayBeOlderThanItsLastRun() {
+    f.n3.request(ClusterFixture.success());
+    f.pass(1_000);
+    f.n2.request(Report.Goodbye.retire(ClusterFixture.ID), 10 * SECOND);
+    assertThat(f.verdict()).isEqualTo(LEFT);
+  }
+
+  @Test
+  void shouldNotEndANewIncarnationWithAnOldGoodbye() {
+    f.n3.request(http(udp(2)));
+    assertThat(f.n2.request(goodbye(), 10 * SECOND)).containsExactly(Status.OUTDATED);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+  }
+
+  @Test
+  void shouldReportACrashDespiteTheLateGoodbyeOfAnEarlierIncarnation() {
+    Connection old = f.n3.connect(tcp(900));
+    f.cut(f.n3, f.n1);
+    f.cut(f.n3, f.n2);
+    old.goodbye();
+    f.pass(500);
+    f.n2.connect(tcp(5)).close();
+    f.heal();
+    f.pass(20_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
+  }
+
+  @Test
+  void shouldRetireAJobWithAGoodbye() {
+    f.n3.request(ClusterFixture.success());
+    f.pass(10_000);
+    assertThat(f.n2.request(goodbye())).containsExactly(APPLIED);
+    f.pass(40_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
+
+  @Test
+  void shouldTakeAJobsFirstRunToTheNextOwner() {
+    f.n1.isFrozen = true;
+    f.n3.request(ClusterFixture.success());
+    f.pass(5_000);
+    f.kill(f.n1);
+    assertThat(f.verdict()).isEqualTo(ALIVE);
+    f.pass(31_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldApplyAGoodbyeThatWaitedForItsOwnerThroughTwoStalls() {
+    f.n3.request(http(udp(1)));
+    f.n1.isFrozen = true;
+    f.pass(1_000);
+    f.n3.request(http(udp(1)));
+    f.cut(f.n3, f.n1);
+    List<Reply> replies = f.n3.request(goodbye());
+    f.n1.isFrozen = false;
+    f.pass(50);
+    f.n1.isFrozen = true;
+    f.pass(1_500);
+    f.heal();
+    f.n1.isFrozen = false;
+    f.pass(20_000);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
+}
