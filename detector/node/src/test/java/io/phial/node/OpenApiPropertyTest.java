@@ -8,6 +8,7 @@ import io.phial.Verdict;
 import io.phial.core.record.Evidence;
 import io.phial.membership.gossip.PeerState;
 import io.phial.node.api.SummaryResponse;
+import io.phial.node.config.AlertReceiver;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -200,11 +201,20 @@ class OpenApiPropertyTest {
     assertThat(schema("Verdict").getJsonArray("enum")).containsAll(names(Verdict.values()));
     assertThat(schema("NodeState").getJsonArray("enum")).containsAll(names(PeerState.values()));
     assertThat(
-            schema("LastVerdict")
+            schema("PastVerdict")
                 .getJsonObject("properties")
                 .getJsonObject("evidence")
                 .getJsonArray("enum"))
         .containsAll(names(Evidence.values()));
+    assertThat(
+            schema("AlertTest")
+                .getJsonObject("properties")
+                .getJsonObject("receivers")
+                .getJsonObject("items")
+                .getJsonObject("properties")
+                .getJsonObject("format")
+                .getJsonArray("enum"))
+        .containsExactlyElementsOf(AlertReceiver.Format.words());
     var peer = new SummaryResponse.Peer("n2", "ALIVE", true, 0.5, 120, 0.3, true);
     assertValid(JsonSchema.of(schema("Peer")), JsonObject.mapFrom(peer));
   }

@@ -1,11 +1,9 @@
 package io.phial.protocol;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Parses {@link ClientTraits} from the text keys {@code profile}, {@code mode}, {@code nat}, {@code
- * grace}, {@code zone}, {@code machine} and {@code address}.
- */
+/** Parses {@link ClientTraits} from the text of each of the {@link #KEYS}. */
 public final class ClientTraitsText {
   private static final String PROFILE = "profile";
   private static final String MODE = "mode";
@@ -15,17 +13,15 @@ public final class ClientTraitsText {
   private static final String ADDRESS = "address";
   private static final String GRACE = "grace";
 
+  /** The keys of all traits. */
+  public static final List<String> KEYS =
+      List.of(PROFILE, MODE, NAT, GRACE, ZONE, MACHINE, ADDRESS);
+
   private ClientTraitsText() {}
 
   /** True if the key names a trait. */
   public static boolean isKey(String key) {
-    return key.equals(PROFILE)
-        || key.equals(MODE)
-        || key.equals(NAT)
-        || key.equals(ZONE)
-        || key.equals(MACHINE)
-        || key.equals(ADDRESS)
-        || key.equals(GRACE);
+    return KEYS.contains(key);
   }
 
   /** Returns the error message that describes a key's valid values. */

@@ -8,10 +8,11 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores rarely read client fields: id, incarnation, interval preferences and the candidate for a
- * new interval. Entries are packed into 64 KiB pages and referenced by an int. Empty pages are
- * freed immediately. {@link #compact} gradually drains pages that are less than half live, so the
- * arena stays within about twice the live data.
+ * Stores the rarely read fields that every client has: id, incarnation, interval preferences and
+ * the candidate for a new interval. An optional field belongs in an {@link ObjectColumn}. Entries
+ * are packed into 64 KiB pages and referenced by an int. Empty pages are freed immediately. {@link
+ * #compact} gradually drains pages that are less than half live, so the arena stays within about
+ * twice the live data.
  *
  * <p>Entries are aligned to 2 bytes. Layout, sizes in bytes: incarnation (8), gap in units of 0.1
  * ms (4), id length minus 1 with a deleted bit (1), declared interval in ms (4), NAT timeout in s

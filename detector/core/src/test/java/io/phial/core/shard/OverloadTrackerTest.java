@@ -56,7 +56,7 @@ class OverloadTrackerTest {
   }
 
   /** A simulated client with its next beat time and interval. */
-  private record Beater(int row, int sequence, long nextNanos, long intervalNanos) {}
+  private record SimulatedClient(int row, int sequence, long nextNanos, long intervalNanos) {}
 
   /** Returns the peak level and final utilisation over an hour, for a fleet that needs one step. */
   private double[] mostSteps(int loadPriority, boolean waits) {
@@ -80,11 +80,12 @@ class OverloadTrackerTest {
             false);
     ShardFixture f =
         new ShardFixture(ProfiledOptions.of(ShardFixture.OPTIONS, List.of(profile)), 0);
-    PriorityQueue<Beater> fleet = new PriorityQueue<>(Comparator.comparing(Beater::nextNanos));
+    PriorityQueue<SimulatedClient> fleet =
+        new PriorityQueue<>(Comparator.comparing(SimulatedClient::nextNanos));
     for (int i = 0; i < CLIENTS; i++) {
       ClientSpec spec = ShardFixture.udp("c" + i, i + 1).withProfile("p", INTERVAL);
       int row = f.register(spec.withTerms(FOLLOWS));
-      fleet.add(new Beater(row, 1, INTERVAL * i / CLIENTS, INTERVAL));
+      fleet.add(new SimulatedClient(row, 1, INTERVAL * i / CLIENTS, INTERVAL));
     }
     SplittableRandom random = new SplittableRandom(3);
     int most = 0;
@@ -92,14 +93,14 @@ class OverloadTrackerTest {
     for (int second = 1; second <= 3_600; second++) {
       int beats = 0;
       while (fleet.element().nextNanos < second * SECOND) {
-        Beater next = fleet.remove();
+        SimulatedClient next = fleet.remove();
         f.shard.onBeat(next.row, next.sequence, next.nextNanos);
         long told = f.shard.pacing().toTellMillis(next.row) * MILLI;
         boolean isNew = told > 0 && told != next.intervalNanos;
         long interval = isNew ? told : next.intervalNanos;
         // The first beat at the new interval has a random phase.
         long at = next.nextNanos + (isNew ? random.nextLong(interval) : interval);
-        fleet.add(new Beater(next.row, next.sequence + 1, at, interval));
+        fleet.add(new SimulatedClient(next.row, next.sequence + 1, at, interval));
         beats++;
       }
       f.now = second * SECOND;

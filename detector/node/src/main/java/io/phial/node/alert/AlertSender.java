@@ -102,7 +102,7 @@ public final class AlertSender {
   private static Transport http(Vertx vertx) {
     Map<AlertReceiver, ReceiverClient> clients = new ConcurrentHashMap<>();
     return (receiver, body) -> {
-      boolean isText = receiver.format() == AlertReceiver.Format.TEXT;
+      boolean isText = !receiver.format().isJson;
       Map<String, String> headers = new HashMap<>();
       receiver.headers().forEach((name, value) -> headers.put(name, value.text()));
       headers.putIfAbsent(
@@ -147,7 +147,7 @@ public final class AlertSender {
   }
 
   private void begin(AlertReceiver receiver, NotificationScheduler.State state) {
-    boolean isMirror = receiver.format() == AlertReceiver.Format.ALERTMANAGER;
+    boolean isMirror = receiver.format().isMirror;
     notifiers.put(
         receiver.name(),
         new NotificationScheduler(isMirror, settings.remind().toMillis(), areTenantsApart, state));
@@ -276,10 +276,6 @@ public final class AlertSender {
       send(watchdog, "{}").onSuccess(this::onWatchdogAnswer);
     }
   }
-
-  /**
-   * An alert opens a moment after its subject has failed, and closes minutes after its recovery.
-   */
 
   /** Returns what a receiver may hear of an alert, if anything. */
   private Stream<Alert> shown(AlertReceiver receiver, SavedAlert row) {

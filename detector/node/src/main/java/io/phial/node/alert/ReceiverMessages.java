@@ -163,7 +163,7 @@ record ReceiverMessages(
     String reason = "this is a test message";
     Alert test = Alert.of("test", Alert.Kind.PHIAL, "test", 0, reason, nowMillis, 0);
     // A missed alert ends by itself.
-    Update news = format == Format.ALERTMANAGER ? Update.MISSED : Update.OPENED;
+    Update news = format.isMirror ? Update.MISSED : Update.OPENED;
     return of(format, List.of(new Notification(news, test)), nowMillis);
   }
 

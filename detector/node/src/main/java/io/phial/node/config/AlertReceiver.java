@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A server that receives alerts. {@link #toString} hides the secrets of its URL and headers.
@@ -29,11 +30,29 @@ public record AlertReceiver(
   /** What the receiver reads. */
   public enum Format {
     /** The JSON of Slack's and Mattermost's incoming webhooks. */
-    SLACK,
+    SLACK(true, false),
     /** Plain text, as ntfy reads it. */
-    TEXT,
+    TEXT(false, false),
     /** Alertmanager's API v2. */
-    ALERTMANAGER;
+    ALERTMANAGER(true, true);
+
+    /** Whether the body is JSON, and not plain text. */
+    public final boolean isJson;
+
+    /**
+     * Whether the receiver keeps its own list of open alerts, which needs repeats. A chat does not.
+     */
+    public final boolean isMirror;
+
+    Format(boolean isJson, boolean isMirror) {
+      this.isJson = isJson;
+      this.isMirror = isMirror;
+    }
+
+    /** Returns the {@link #word} of each format. */
+    public static List<String> words() {
+      return Stream.of(values()).map(Format::word).toList();
+    }
 
     /** Returns the word that the settings use. */
     public String word() {

@@ -5,14 +5,15 @@ import io.phial.common.Secret;
 import io.phial.protocol.CheckResults;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * What a node calls to check a service that sends no heartbeats. Immutable.
  *
- * @param url {@code tcp://}, {@code http://}, {@code https://} or {@code grpc://}. Its query may
- *     hold a secret.
+ * @param url with a scheme of one {@link Kind}. Its query may hold a secret.
  * @param interval between two probes, 100 ms to 24 h
  * @param timeout of one probe, at most the interval
  * @param failures how many failed calls in a row make the client DEAD, 1 to 60
@@ -49,21 +50,38 @@ public record ProbeTarget(
   private static final String URL_RULE =
       "url must be http://HOST, https://HOST, tcp://HOST:PORT or grpc://HOST:PORT, without a user or a fragment";
 
-  /** The probe protocol. */
+  /** The probe protocol, with the schemes of its URLs. */
   public enum Kind {
-    /** Succeeds if the target accepts a connection and does not close it at once. */
-    TCP,
     /** Succeeds if a GET returns the status and the text, maybe after redirects. */
-    HTTP,
+    HTTP("https", "http"),
+    /** Succeeds if the target accepts a connection and does not close it at once. */
+    TCP("tcp"),
     /** Succeeds if the health check returns SERVING. */
-    GRPC
+    GRPC("grpc");
+
+    @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
+    private final List<String> schemes;
+
+    Kind(String... schemes) {
+      this.schemes = List.of(schemes);
+    }
+
+    static List<String> allSchemes() {
+      return Stream.of(values()).flatMap(kind -> kind.schemes.stream()).toList();
+    }
+
+    private static Kind of(Url url) {
+      return Stream.of(values())
+          .filter(kind -> kind.schemes.contains(String.valueOf(url.uri().getScheme())))
+          .findFirst()
+          .orElseThrow(() -> new IllegalArgumentException(URL_RULE));
+    }
   }
 
   /** Throws {@link IllegalArgumentException} with a message for the user if a value is invalid. */
   public ProbeTarget {
-    boolean isOther = Set.of("tcp", "grpc").contains(String.valueOf(url.uri().getScheme()));
     require(
-        (url.isHttp() || (isOther && url.port() > 0)) && url.uri().getFragment() == null, URL_RULE);
+        (Kind.of(url) == Kind.HTTP || url.port() > 0) && url.uri().getFragment() == null, URL_RULE);
     require(
         url.uri().toString().length() <= URL_CHARS_MAX,
         "url must be at most " + URL_CHARS_MAX + " characters");
@@ -122,7 +140,7 @@ public record ProbeTarget(
 
   /** Returns the protocol. */
   public Kind kind() {
-    return url.isHttp() ? Kind.HTTP : "tcp".equals(url.uri().getScheme()) ? Kind.TCP : Kind.GRPC;
+    return Kind.of(url);
   }
 
   /** Returns whether an HTTP status is that of a success. */

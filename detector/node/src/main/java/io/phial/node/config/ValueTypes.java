@@ -78,7 +78,8 @@ final class ValueTypes {
     return list(
         max,
         "of ID URL [interval=5s] [timeout=5s] [failures=4] [status=200] [text='Welcome'] [secret-file=PATH] [warn-before=14d] [proxy=true]"
-            + " [description='TEXT'] [runbook=URL], separated by commas; a URL begins with https, http, tcp or grpc",
+            + " [description='TEXT'] [runbook=URL], separated by commas; a URL begins with "
+            + oneOf(ProbeTarget.Kind.allSchemes()),
         text -> itemsWithUrls(text, max, Expectation::parseProbe),
         all -> isDistinct(all.stream().map(Expectation::id)));
   }
@@ -269,7 +270,9 @@ final class ValueTypes {
   static ValueType<List<AlertReceiver>> receivers() {
     return list(
             AlertReceiver.COUNT_MAX,
-            "of [name] URL [format=slack, text or alertmanager] [prefix=shop/] [header=Name:value]"
+            "of [name] URL [format="
+                + oneOf(AlertReceiver.Format.words())
+                + "] [prefix=shop/] [header=Name:value]"
                 + " [user=U password=P], separated by commas",
             text -> AlertReceiver.parseAll(text, AlertReceiver.COUNT_MAX),
             all -> true)
@@ -482,5 +485,11 @@ final class ValueTypes {
     if (!holds) {
       throw new IllegalArgumentException("out of bounds");
     }
+  }
+
+  /** Writes "a, b or c". */
+  private static String oneOf(List<String> words) {
+    int last = words.size() - 1;
+    return String.join(", ", words.subList(0, last)) + " or " + words.get(last);
   }
 }

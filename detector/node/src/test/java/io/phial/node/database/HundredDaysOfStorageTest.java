@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
  * day 50. The first rows go on day 90, so it simulates 120 days to see what follows.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-class HundredDaysOfMemoryTest {
+class HundredDaysOfStorageTest {
   private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
   private static final int DAYS = 120;
   private static final int WRITES_PER_DAY = 3;
