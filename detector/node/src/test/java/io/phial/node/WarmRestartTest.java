@@ -13,10 +13,17 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.phial.Transport;
 import io.phial.client.Phial;
 import io.phial.node.cli.CommandLineFixture;
+import io.phial.protocol.ClientTraitsText;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -90,6 +97,52 @@ class WarmRestartTest {
     until("a is back", () -> verdict(second, "a").equals("UNKNOWN"));
     long leftMillis = json(second, "/v1/clients/a").path("deadInMs").asLong();
     assertThat(System.currentTimeMillis() + leftMillis - startMillis).isGreaterThan(59_000);
+    await(second.stop());
+  }
+
+  private static void beat(PhialNode node, String id, String query) throws Exception {
+    URI uri =
+        URI.create(
+            "http://" + node.info().http() + "/v1/clients/" + id + "/beat?interval=1m&" + query);
+    var request = HttpRequest.newBuilder(uri).POST(HttpRequest.BodyPublishers.noBody()).build();
+    var answer = HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
+    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
+  }
+
+  private static String example(String label, int number) {
+    return (label.equals("address") ? "host:" : "v") + number;
+  }
+
+  private static void untilShown(PhialNode node, String id, String label, int number)
+      throws Exception {
+    until(
+        id + " shows its " + label,
+        () -> json(node, "/v1/clients/" + id).path(label).asText().equals(example(label, number)));
+  }
+
+  /** It takes the keys from the parser, so it covers a new label too. */
+  @Test
+  void shouldKeepTheLastValueOfEachLabel() throws Exception {
+    List<String> labels = new ArrayList<>(ClientTraitsText.KEYS);
+    labels.removeAll(List.of("profile", "mode", "nat", "grace"));
+    PhialNode first = node(Map.of());
+    await(first.start());
+    for (String label : labels) {
+      for (int number = 1; number <= 2; number++) {
+        for (String id : List.of("all", "only-" + label)) {
+          beat(first, id, label + "=" + example(label, number));
+          untilShown(first, id, label, number);
+        }
+      }
+    }
+    await(first.stop());
+
+    PhialNode second = node(Map.of());
+    await(second.start());
+    for (String label : labels) {
+      untilShown(second, "only-" + label, label, 2);
+      untilShown(second, "all", label, 2);
+    }
     await(second.stop());
   }
 

@@ -189,7 +189,10 @@ final class BeatReportHandler extends ReportHandler {
           refusal != null
               ? refusal
               : senders.register(
-                  shard.pacing().underLoad(spec), beat.caller(), mayBeKnown, nowNanos);
+                  shard.pacing().underLoad(withKnownLabels(spec, row)),
+                  beat.caller(),
+                  mayBeKnown,
+                  nowNanos);
       if (refusal != null) {
         return refusal;
       }
@@ -234,6 +237,18 @@ final class BeatReportHandler extends ReportHandler {
         && isSameOrUnsaid(spec.address(), known.address())
         && profiles.of(spec.profile()).equals(profiles.of(known.profile()))
         && spec.incarnation() <= known.incarnation();
+  }
+
+  /** A beat that omits a label keeps it, also if it changes something else. A restart drops it. */
+  private ClientSpec withKnownLabels(ClientSpec spec, int row) {
+    ClientSpec known =
+        (row == Shard.NONE || shard.verdict(row) == Verdict.LEFT) ? null : shard.spec(row);
+    if (known == null || known.incarnation() != spec.incarnation()) {
+      return spec;
+    }
+    return spec.withZone(spec.zone().isEmpty() ? known.zone() : spec.zone())
+        .withMachine(spec.machine().isEmpty() ? known.machine() : spec.machine())
+        .withAddress(spec.address().isEmpty() ? known.address() : spec.address());
   }
 
   private static boolean isSameOrUnsaid(String declared, String known) {
