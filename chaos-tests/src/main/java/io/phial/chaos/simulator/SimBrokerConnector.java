@@ -112,7 +112,7 @@ final class SimBrokerConnector {
     void publish(String id) {
       ClientSpec spec =
           new ClientSpec(id, 0, 0, Transport.UDP, Story.INTERVAL_MILLIS * MILLI, false)
-              .withTerms(IntervalPreferences.BROKER);
+              .withPreferences(IntervalPreferences.BROKER);
       receive(
           () -> {
             wills.remove(id);

@@ -119,24 +119,25 @@ final class SimIngress {
 
   private ClientSpec spec(Hello hello) {
     long declared = hello.intervalMillis() * MILLI;
-    String name = profiles.choose(hello.usage().profile(), hello.id());
+    String name = profiles.choose(hello.traits().profile(), hello.id());
     Profile profile = profiles.of(name);
     ClientSpec spec =
         new ClientSpec(hello.id(), 0, hello.incarnation(), Transport.UDP, declared, false);
     if (!profile.isAdaptive()) {
       return spec.withProfile(name, declared);
     }
-    boolean background = hello.usage().mode() == ClientTraits.Mode.BACKGROUND;
+    boolean background = hello.traits().mode() == ClientTraits.Mode.BACKGROUND;
     IntervalPreferences terms =
         new IntervalPreferences(true, true, hello.intervalMillis(), background, 0);
-    return spec.withProfile(name, IntervalRule.chosenNanos(profile, terms, 0, 0)).withTerms(terms);
+    return spec.withProfile(name, IntervalRule.chosenNanos(profile, terms, 0, 0))
+        .withPreferences(terms);
   }
 
   private byte[] welcome(Node node, Hello hello, int session, ClientSpec spec) {
     node.intervals.remove(session);
     node.unknown.remove(session);
     long nanos = spec.intervalNanos();
-    long first = hello.usage().isSaid() ? phases.firstBeatNanos(nanos, time.now()) / MILLI : -1;
+    long first = hello.traits().isSaid() ? phases.firstBeatNanos(nanos, time.now()) / MILLI : -1;
     SessionKey key = SECRET.keyOf(session);
     return new Welcome(hello.nonce(), session, key, (int) (nanos / MILLI), (int) first).encode();
   }

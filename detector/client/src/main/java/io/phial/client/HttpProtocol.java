@@ -234,22 +234,22 @@ final class HttpProtocol extends ClientProtocol {
 
   /** Returns the parameters that declare this client. */
   private String service() {
-    ClientTraits usage = options.usage();
+    ClientTraits traits = options.traits();
     return "&service=true"
         + (options.leavesInterval() && follows()
             ? ""
             : "&interval=" + options.intervalNanos() / MILLI + "ms")
         + (follows() ? "" : "&follow=false")
-        + (usage.graceMillis() == 0 ? "" : "&grace=" + usage.graceMillis() + "ms")
-        + (usage.profile().isEmpty() ? "" : "&profile=" + usage.profile())
-        + (usage.zone().isEmpty() ? "" : "&zone=" + usage.zone())
-        + (usage.machine().isEmpty() ? "" : "&machine=" + usage.machine())
-        + (usage.address().isEmpty() ? "" : "&address=" + encoded(usage.address()))
+        + (traits.graceMillis() == 0 ? "" : "&grace=" + traits.graceMillis() + "ms")
+        + (traits.profile().isEmpty() ? "" : "&profile=" + traits.profile())
+        + (traits.zone().isEmpty() ? "" : "&zone=" + traits.zone())
+        + (traits.machine().isEmpty() ? "" : "&machine=" + traits.machine())
+        + (traits.address().isEmpty() ? "" : "&address=" + encoded(traits.address()))
         + (follows() ? "&mode=" + (isBackground ? "background" : "foreground") : "");
   }
 
   private boolean follows() {
-    return !options.manual() && !options.keepsInterval() && !options.usage().profile().isEmpty();
+    return !options.manual() && !options.keepsInterval() && !options.traits().profile().isEmpty();
   }
 
   void onAnswer(Answer answer, long nowNanos) {

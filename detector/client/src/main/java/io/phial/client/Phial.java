@@ -714,7 +714,7 @@ public final class Phial implements AutoCloseable {
       Transport used = security().transport(transport, preferred);
       check(!usesHttp || used == Transport.TCP, "transport", "unset for URLs", used);
       Duration background = backgroundInterval == null ? Duration.ofMinutes(4) : backgroundInterval;
-      ClientTraits usage =
+      ClientTraits traits =
           new ClientTraits(
               profile,
               ClientTraits.Mode.UNSAID,
@@ -734,7 +734,7 @@ public final class Phial implements AutoCloseable {
           leavesInterval,
           chosenIncarnation,
           manual,
-          usage,
+          traits,
           nanos(background),
           answerEvery,
           words);

@@ -22,7 +22,7 @@ import java.util.List;
  * @param leavesInterval whether the node chooses the interval from the profile
  * @param incarnation grows with every start of the client
  * @param manual whether only the program triggers beats
- * @param usage the traits that the client declares
+ * @param traits the traits that the client declares
  * @param backgroundNanosMax the longest background interval over TCP
  * @param answerEvery one in this many datagrams requests an ack, 1 to {@value #ANSWER_EVERY_MAX}
  * @param payload ASCII text sent with each beat that requests an ack; empty for none
@@ -35,7 +35,7 @@ record ProtocolOptions(
     boolean leavesInterval,
     long incarnation,
     boolean manual,
-    ClientTraits usage,
+    ClientTraits traits,
     long backgroundNanosMax,
     int answerEvery,
     String payload) {
@@ -88,6 +88,6 @@ record ProtocolOptions(
 
   /** Whether no profile may change the interval: there is a fixed timeout, or it exceeds a day. */
   boolean keepsInterval() {
-    return usage.graceMillis() > 0 || intervalNanos > ClientIds.INTERVAL_MILLIS_MAX * MILLI;
+    return traits.graceMillis() > 0 || intervalNanos > ClientIds.INTERVAL_MILLIS_MAX * MILLI;
   }
 }

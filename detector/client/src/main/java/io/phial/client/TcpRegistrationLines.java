@@ -55,7 +55,7 @@ final class TcpRegistrationLines {
             false,
             true,
             pace.follows(),
-            known.after(options.usage()),
+            known.after(options.traits()),
             silenceMillis);
     return TcpLineEncoder.of(line.encode());
   }

@@ -84,7 +84,7 @@ final class UdpProtocol extends ClientProtocol {
     this.tickets = new TicketSender(out);
     this.registration = new UdpRegistration(options, tracker, schedule, random, out);
     this.foregroundNanos = options.intervalNanos();
-    this.inBackground = options.usage().mode() == ClientTraits.Mode.BACKGROUND;
+    this.inBackground = options.traits().mode() == ClientTraits.Mode.BACKGROUND;
   }
 
   @Override

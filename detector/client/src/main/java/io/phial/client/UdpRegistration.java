@@ -51,7 +51,7 @@ final class UdpRegistration {
   private Hello requested;
   private int quietMillisMax = BeatCodec.SILENCE_MILLIS_MAX;
 
-  private ClientTraits usage;
+  private ClientTraits traits;
   private boolean running;
   private boolean pausing;
   private boolean proven;
@@ -77,7 +77,7 @@ final class UdpRegistration {
     this.out = out;
     this.schedule = schedule;
     this.backoff = new Backoff(random);
-    this.usage = options.usage();
+    this.traits = options.traits();
     this.hello = newHello();
     this.requested = hello;
     this.requests = out.requestsSessions() ? new SessionRequestSchedule(random) : null;
@@ -85,12 +85,17 @@ final class UdpRegistration {
 
   private Hello newHello() {
     return new Hello(
-        random.nextLong(), 0, options.incarnation(), options.declaredMillis(), options.id(), usage);
+        random.nextLong(),
+        0,
+        options.incarnation(),
+        options.declaredMillis(),
+        options.id(),
+        traits);
   }
 
   /** Registers again with changed traits, restarting any registration in progress. */
   void changed(ClientTraits now, long nowNanos) {
-    usage = now.after(usage);
+    traits = now.after(traits);
     running = false;
     start(nowNanos);
   }
@@ -308,7 +313,7 @@ final class UdpRegistration {
     if (requests != null) {
       requests.cancel();
     }
-    if (!hello.usage().equals(usage)) {
+    if (!hello.traits().equals(traits)) {
       // The traits changed during the HTTP request.
       prepare();
       pause(0, nowNanos);

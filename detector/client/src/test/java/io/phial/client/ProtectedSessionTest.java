@@ -183,7 +183,7 @@ class ProtectedSessionTest implements DrivenClient.Network {
     protocol.background(true, now);
     grant(KEY, 9);
     wake();
-    assertThat(hello().usage().mode()).isEqualTo(ClientTraits.Mode.BACKGROUND);
+    assertThat(hello().traits().mode()).isEqualTo(ClientTraits.Mode.BACKGROUND);
   }
 
   @Test

@@ -70,7 +70,7 @@ class TcpProtocolTest {
         };
     ProtocolOptions usual = TestOptions.of("a", nodes, Transport.TCP, SECOND, 5);
     return new TcpProtocol(
-        TestOptions.with(usual, manual, usual.usage(), usual.backgroundNanosMax(), 1),
+        TestOptions.with(usual, manual, usual.traits(), usual.backgroundNanosMax(), 1),
         recorder,
         new SplittableRandom(seed),
         outbox);

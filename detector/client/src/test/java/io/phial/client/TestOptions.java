@@ -31,7 +31,7 @@ final class TestOptions {
   static ProtocolOptions with(
       ProtocolOptions base,
       boolean manual,
-      ClientTraits usage,
+      ClientTraits traits,
       long backgroundNanosMax,
       int answerEvery) {
     return new ProtocolOptions(
@@ -42,7 +42,7 @@ final class TestOptions {
         base.leavesInterval(),
         base.incarnation(),
         manual,
-        usage,
+        traits,
         backgroundNanosMax,
         answerEvery,
         base.payload());
@@ -57,7 +57,7 @@ final class TestOptions {
         true,
         base.incarnation(),
         base.manual(),
-        base.usage(),
+        base.traits(),
         base.backgroundNanosMax(),
         base.answerEvery(),
         base.payload());

@@ -180,7 +180,7 @@ class ToldIntervalTest {
         TestOptions.with(
             TestOptions.of("a", DECLARED.nodes(), Transport.TCP, wish, 5),
             false,
-            DECLARED.usage(),
+            DECLARED.traits(),
             wish,
             1);
     connected(options, 7);
@@ -233,7 +233,7 @@ class ToldIntervalTest {
   @Test
   void shouldNotFollowWhenTheProgramBeats() {
     connected(
-        TestOptions.with(DECLARED, true, DECLARED.usage(), DECLARED.backgroundNanosMax(), 1), 1);
+        TestOptions.with(DECLARED, true, DECLARED.traits(), DECLARED.backgroundNanosMax(), 1), 1);
     protocol.beat("", now);
     protocol.onConnected(now);
     hear("ACK\nINTERVAL 20s\n");

@@ -157,9 +157,9 @@ class PortsFuzzTest {
 
   private static List<byte[]> datagrams(long nonce) {
     SessionKey key = SessionMasterSecret.of(new byte[16]).keyOf(0x12345678);
-    ClientTraits usage = new ClientTraits("im", ClientTraits.Mode.BACKGROUND, 240);
+    ClientTraits traits = new ClientTraits("im", ClientTraits.Mode.BACKGROUND, 240);
     return List.of(
-        new RegistrationMessage.Hello(nonce, 0, 7, 1_000, "fuzz-udp", usage).encode(),
+        new RegistrationMessage.Hello(nonce, 0, 7, 1_000, "fuzz-udp", traits).encode(),
         new RegistrationMessage.Challenge(nonce, 3).encode(),
         BeatCodec.beat(key, 0x12345678, 7),
         BeatCodec.beat(key, 0x12345678, 7, new byte[] {1, 2, 3, 4}),

@@ -71,9 +71,9 @@ class ProfilesOverSocketsTest {
   @Test
   void shouldTakeTheLongestHello() throws Exception {
     String id = "i".repeat(128);
-    ClientTraits usage =
+    ClientTraits traits =
         new ClientTraits("p".repeat(16), ClientTraits.Mode.BACKGROUND, 100, "z".repeat(64));
-    assertThat(register(id, 1_000, usage).session()).isNotZero();
+    assertThat(register(id, 1_000, traits).session()).isNotZero();
     assertThat(client(id).get("verdict").asText()).isEqualTo("ALIVE");
   }
 
@@ -190,10 +190,10 @@ class ProfilesOverSocketsTest {
   }
 
   private static RegistrationMessage.Welcome register(
-      String id, int intervalMillis, ClientTraits usage) throws Exception {
+      String id, int intervalMillis, ClientTraits traits) throws Exception {
     try (DatagramSocket socket = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
       socket.setSoTimeout(20_000);
-      var hello = new RegistrationMessage.Hello(42, 0, 7, intervalMillis, id, usage);
+      var hello = new RegistrationMessage.Hello(42, 0, 7, intervalMillis, id, traits);
       var challenge = (RegistrationMessage.Challenge) ask(socket, hello.encode());
       return (RegistrationMessage.Welcome)
           ask(socket, hello.withCookie(challenge.cookie()).encode());

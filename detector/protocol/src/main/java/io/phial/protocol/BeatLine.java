@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param canPing true when the client answers {@code PING} with {@code PONG}
  * @param canMove true when the client understands {@code MOVED}
  * @param canFollow true when the client obeys an {@link IntervalLine}
- * @param usage the client's traits
+ * @param traits the client's traits
  * @param silenceMillis the announced silence, or 0 if absent
  */
 public record BeatLine(
@@ -31,7 +31,7 @@ public record BeatLine(
     boolean canPing,
     boolean canMove,
     boolean canFollow,
-    ClientTraits usage,
+    ClientTraits traits,
     int silenceMillis) {
   /** Maximum payload length in characters: {@value}. */
   public static final int PAYLOAD_CHARACTERS_MAX = 64;
@@ -79,29 +79,29 @@ public record BeatLine(
           (canPing ? ",ping" : "") + (canMove ? ",moved" : "") + (canFollow ? ",interval" : "");
       line.append(" can=").append(can.substring(1));
     }
-    if (!usage.profile().isEmpty()) {
-      line.append(" profile=").append(usage.profile());
+    if (!traits.profile().isEmpty()) {
+      line.append(" profile=").append(traits.profile());
     }
-    if (usage.mode() != ClientTraits.Mode.UNSAID) {
-      line.append(" mode=").append(usage.mode() == BACKGROUND ? "background" : "foreground");
+    if (traits.mode() != ClientTraits.Mode.UNSAID) {
+      line.append(" mode=").append(traits.mode() == BACKGROUND ? "background" : "foreground");
     }
-    if (usage.natLimitSeconds() != ClientTraits.UNSAID) {
-      line.append(" nat=").append(usage.natLimitSeconds()).append('s');
+    if (traits.natLimitSeconds() != ClientTraits.UNSAID) {
+      line.append(" nat=").append(traits.natLimitSeconds()).append('s');
     }
     if (silenceMillis > 0) {
       line.append(" quiet=").append(silenceMillis).append("ms");
     }
-    if (!usage.zone().isEmpty()) {
-      line.append(" zone=").append(usage.zone());
+    if (!traits.zone().isEmpty()) {
+      line.append(" zone=").append(traits.zone());
     }
-    if (!usage.machine().isEmpty()) {
-      line.append(" machine=").append(usage.machine());
+    if (!traits.machine().isEmpty()) {
+      line.append(" machine=").append(traits.machine());
     }
-    if (!usage.address().isEmpty()) {
-      line.append(" address=").append(usage.address());
+    if (!traits.address().isEmpty()) {
+      line.append(" address=").append(traits.address());
     }
-    if (usage.graceMillis() > 0) {
-      line.append(" grace=").append(usage.graceMillis()).append("ms");
+    if (traits.graceMillis() > 0) {
+      line.append(" grace=").append(traits.graceMillis()).append("ms");
     }
     return line.toString();
   }
@@ -136,7 +136,7 @@ public record BeatLine(
     long incarnation = 0;
     String payload = "";
     List<String> can = List.of();
-    ClientTraits usage = ClientTraits.NONE;
+    ClientTraits traits = ClientTraits.NONE;
     long silenceMillis = 0;
     for (int i = 0; i < words.length; i++) {
       String word = words[i];
@@ -174,7 +174,7 @@ public record BeatLine(
         if (said == null) {
           return bad(ClientTraitsText.bound(word.substring(0, equals)));
         }
-        usage = said.after(usage);
+        traits = said.after(traits);
       } else if (equals == 0) {
         return bad("a key must not be empty");
       }
@@ -188,7 +188,7 @@ public record BeatLine(
             can.contains("ping"),
             can.contains("moved"),
             can.contains("interval"),
-            usage,
+            traits,
             (int) silenceMillis);
     return new Parsed(line, "");
   }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** Decodes {@link RegistrationMessage}s. Only a welcome may have unknown fields. */
 final class RegistrationCodec {
   private static final int MAGIC = 'P' << 8 | 'H';
-  private static final int USAGE_BYTES = 4;
+  private static final int TRAITS_BYTES = 4;
   private static final int SAID = 0x80;
   private static final int LIMIT = 0x40;
   private static final int ZONE = 0x20;
@@ -81,11 +81,11 @@ final class RegistrationCodec {
       return null;
     }
     int idLength = data[36] & 0xff;
-    ClientTraits usage = usage(data, 37 + idLength, length);
-    if (usage == null) {
+    ClientTraits traits = traits(data, 37 + idLength, length);
+    if (traits == null) {
       return null;
     }
-    int end = 37 + idLength + usageBytes(usage);
+    int end = 37 + idLength + traitsBytes(traits);
     if (length != Math.max(end, RegistrationMessage.HELLO_BYTES_MIN)) {
       return null;
     }
@@ -101,15 +101,16 @@ final class RegistrationCodec {
         incarnation >= 0 && ClientIds.isInterval(intervalMillis) && ClientIds.isAsciiWord(id);
     return valid
         ? new Hello(
-            nonce, ByteArrayNumbers.get(data, 16, 8), incarnation, (int) intervalMillis, id, usage)
+            nonce, ByteArrayNumbers.get(data, 16, 8), incarnation, (int) intervalMillis, id, traits)
         : null;
   }
 
   /** Encoded size of the traits at the end of a hello. */
-  static int usageBytes(ClientTraits usage) {
-    int names = nameBytes(usage.zone()) + nameBytes(usage.machine()) + nameBytes(usage.address());
-    int grace = usage.graceMillis() == 0 ? 0 : GRACE_BYTES;
-    return usage.isSaid() ? USAGE_BYTES + usage.profile().length() + names + grace : 0;
+  static int traitsBytes(ClientTraits traits) {
+    int names =
+        nameBytes(traits.zone()) + nameBytes(traits.machine()) + nameBytes(traits.address());
+    int grace = traits.graceMillis() == 0 ? 0 : GRACE_BYTES;
+    return traits.isSaid() ? TRAITS_BYTES + traits.profile().length() + names + grace : 0;
   }
 
   private static int nameBytes(String name) {
@@ -120,29 +121,29 @@ final class RegistrationCodec {
    * Writes flags and mode (1 byte), NAT timeout (2), profile, zone, grace in ms (4), machine and
    * address. Each name follows its length (1).
    */
-  static void writeUsage(ClientTraits usage, byte[] data, int at) {
-    if (usage.isSaid()) {
-      int limit = usage.natLimitSeconds();
+  static void writeTraits(ClientTraits traits, byte[] data, int at) {
+    if (traits.isSaid()) {
+      int limit = traits.natLimitSeconds();
       int marks = SAID | (limit == ClientTraits.UNSAID ? 0 : LIMIT);
       ByteBuffer out = ByteBuffer.wrap(data).position(at + 1).putChar((char) Math.max(0, limit));
-      writeName(usage.profile(), out);
-      if (!usage.zone().isEmpty()) {
+      writeName(traits.profile(), out);
+      if (!traits.zone().isEmpty()) {
         marks |= ZONE;
-        writeName(usage.zone(), out);
+        writeName(traits.zone(), out);
       }
-      if (usage.graceMillis() > 0) {
+      if (traits.graceMillis() > 0) {
         marks |= GRACE;
-        out.putInt((int) usage.graceMillis());
+        out.putInt((int) traits.graceMillis());
       }
-      if (!usage.machine().isEmpty()) {
+      if (!traits.machine().isEmpty()) {
         marks |= MACHINE;
-        writeName(usage.machine(), out);
+        writeName(traits.machine(), out);
       }
-      if (!usage.address().isEmpty()) {
+      if (!traits.address().isEmpty()) {
         marks |= ADDRESS;
-        writeName(usage.address(), out);
+        writeName(traits.address(), out);
       }
-      data[at] = (byte) (marks | MODES.indexOf(usage.mode()));
+      data[at] = (byte) (marks | MODES.indexOf(traits.mode()));
     }
   }
 
@@ -151,12 +152,12 @@ final class RegistrationCodec {
   }
 
   /** Reads the traits at the end of a hello; null if malformed. */
-  private static @Nullable ClientTraits usage(byte[] data, int at, int length) {
+  private static @Nullable ClientTraits traits(byte[] data, int at, int length) {
     if (at >= length || data[at] == 0) {
       return ClientTraits.NONE;
     }
     int mode = data[at] & 0xff & ~(SAID | LIMIT | ZONE | GRACE | MACHINE | ADDRESS);
-    if (at + USAGE_BYTES > length || data[at] > 0 || mode >= MODES.size()) {
+    if (at + TRAITS_BYTES > length || data[at] > 0 || mode >= MODES.size()) {
       return null;
     }
     boolean limited = (data[at] & LIMIT) != 0;
@@ -165,46 +166,48 @@ final class RegistrationCodec {
     boolean fits =
         profileLength >= 0
             && profileLength <= ClientTraits.PROFILE_CHARS_MAX
-            && at + USAGE_BYTES + profileLength <= length;
+            && at + TRAITS_BYTES + profileLength <= length;
     if (!fits || (!limited && limit != 0)) {
       return null;
     }
-    String profile = new String(data, at + USAGE_BYTES, profileLength, StandardCharsets.ISO_8859_1);
+    String profile =
+        new String(data, at + TRAITS_BYTES, profileLength, StandardCharsets.ISO_8859_1);
     if (!profile.isEmpty() && !ClientTraits.isProfile(profile)) {
       return null;
     }
     String zone =
         (data[at] & ZONE) == 0
             ? ""
-            : name(data, at + USAGE_BYTES + profileLength, length, ClientTraits::isZone);
+            : name(data, at + TRAITS_BYTES + profileLength, length, ClientTraits::isZone);
     if (zone == null) {
       return null;
     }
-    ClientTraits usage =
+    ClientTraits traits =
         new ClientTraits(profile, MODES.get(mode), limited ? limit : ClientTraits.UNSAID, zone);
     if ((data[at] & GRACE) != 0) {
-      int graceAt = at + Math.max(USAGE_BYTES, usageBytes(usage));
+      int graceAt = at + Math.max(TRAITS_BYTES, traitsBytes(traits));
       long millis =
           graceAt + GRACE_BYTES > length ? 0 : ByteArrayNumbers.get(data, graceAt, GRACE_BYTES);
       if (!ClientIds.isJobTime(millis)) {
         return null;
       }
-      usage = usage.withGrace(millis);
+      traits = traits.withGrace(millis);
     }
     if ((data[at] & MACHINE) != 0) {
       String machine =
-          name(data, at + Math.max(USAGE_BYTES, usageBytes(usage)), length, ClientTraits::isZone);
+          name(
+              data, at + Math.max(TRAITS_BYTES, traitsBytes(traits)), length, ClientTraits::isZone);
       if (machine == null) {
         return null;
       }
-      usage = usage.withMachine(machine);
+      traits = traits.withMachine(machine);
     }
     if ((data[at] & ADDRESS) != 0) {
-      int addressAt = at + Math.max(USAGE_BYTES, usageBytes(usage));
+      int addressAt = at + Math.max(TRAITS_BYTES, traitsBytes(traits));
       String address = name(data, addressAt, length, ClientTraits::isAddress);
-      return address == null ? null : usage.withAddress(address);
+      return address == null ? null : traits.withAddress(address);
     }
-    return usage.isSaid() ? usage : null;
+    return traits.isSaid() ? traits : null;
   }
 
   /** Reads a zone, a machine or an address; null if malformed. */

@@ -37,10 +37,10 @@ public sealed interface RegistrationMessage {
    * @param incarnation increases with each client start; 0 if unknown
    * @param intervalMillis the time between beats, or 0 to let the node learn it
    * @param id a valid client id
-   * @param usage the client's traits
+   * @param traits the client's traits
    */
   record Hello(
-      long nonce, long cookie, long incarnation, int intervalMillis, String id, ClientTraits usage)
+      long nonce, long cookie, long incarnation, int intervalMillis, String id, ClientTraits traits)
       implements RegistrationMessage {
     /** Creates a hello without traits. */
     public Hello(long nonce, long cookie, long incarnation, int intervalMillis, String id) {
@@ -49,20 +49,20 @@ public sealed interface RegistrationMessage {
 
     /** Returns a copy with the cookie from a challenge. */
     public Hello withCookie(long given) {
-      return new Hello(nonce, given, incarnation, intervalMillis, id, usage);
+      return new Hello(nonce, given, incarnation, intervalMillis, id, traits);
     }
 
     @Override
     public byte[] encode() {
       byte[] name = id.getBytes(StandardCharsets.US_ASCII);
-      int length = 37 + name.length + RegistrationCodec.usageBytes(usage);
+      int length = 37 + name.length + RegistrationCodec.traitsBytes(traits);
       byte[] data = RegistrationCodec.head(1, nonce, Math.max(length, HELLO_BYTES_MIN));
       ByteArrayNumbers.put(data, 16, cookie, 8);
       ByteArrayNumbers.put(data, 24, incarnation, 8);
       ByteArrayNumbers.put(data, 32, intervalMillis, 4);
       data[36] = (byte) name.length;
       System.arraycopy(name, 0, data, 37, name.length);
-      RegistrationCodec.writeUsage(usage, data, 37 + name.length);
+      RegistrationCodec.writeTraits(traits, data, 37 + name.length);
       return data;
     }
   }

@@ -23,7 +23,7 @@ public final class SessionRequest {
 
   /** Returns the request's path and query. */
   public static String target(Hello hello) {
-    ClientTraits traits = hello.usage();
+    ClientTraits traits = hello.traits();
     String mode = traits.mode().name().toLowerCase(Locale.ROOT);
     int nat = traits.natLimitSeconds();
     return "/v1/sessions?id="

@@ -22,7 +22,7 @@ class ClientTraitsTest {
       @ForAll boolean isJob,
       @ForAll @IntRange(min = 1, max = 128) int idLength,
       @ForAll @IntRange(max = 7) int can) {
-    ClientTraits usage =
+    ClientTraits traits =
         new ClientTraits(
             profile,
             mode,
@@ -31,7 +31,7 @@ class ClientTraitsTest {
             machine,
             machine.length() % 2 == 0 ? "" : "[fd00::1]:80",
             isJob ? 2_678_400_000L : 0);
-    var hello = new RegistrationMessage.Hello(1, 2, 3, 1_000, "i".repeat(idLength), usage);
+    var hello = new RegistrationMessage.Hello(1, 2, 3, 1_000, "i".repeat(idLength), traits);
     byte[] data = hello.encode();
     assertThat(data).hasSizeBetween(64, RegistrationMessage.HELLO_BYTES_MAX);
     assertThat(RegistrationMessage.decode(data, data.length)).isEqualTo(hello);
@@ -39,7 +39,7 @@ class ClientTraitsTest {
     boolean canPing = (can & 1) != 0;
     boolean canMove = (can & 2) != 0;
     boolean canFollow = (can & 4) != 0;
-    BeatLine line = new BeatLine("id", 1_000, 3, "", canPing, canMove, canFollow, usage, 0);
+    BeatLine line = new BeatLine("id", 1_000, 3, "", canPing, canMove, canFollow, traits, 0);
     String arguments = line.encode().substring("HEARTBEAT ".length());
     assertThat(BeatLine.parse(arguments).line()).isEqualTo(line);
   }

@@ -203,7 +203,7 @@ final class BeatReportHandler extends ReportHandler {
     if (beat.quietMillis() > 0) {
       durableReports.announce(delivery, row, beat.quietMillis(), nowNanos);
     }
-    if (!reply.equals(Reply.APPLIED) || !spec.terms().chosen()) {
+    if (!reply.equals(Reply.APPLIED) || !spec.preferences().chosen()) {
       return reply;
     }
     // If the client ignores its assigned interval, do not recommend its observed one.
@@ -218,8 +218,8 @@ final class BeatReportHandler extends ReportHandler {
     // Do not register a client again just because it repeats an interval that it does not keep, or
     // the preferences from which its interval was chosen.
     boolean sameInterval =
-        spec.terms().chosen()
-            ? spec.terms().equals(known.terms())
+        spec.preferences().chosen()
+            ? spec.preferences().equals(known.preferences())
             : spec.intervalNanos() == 0
                 || spec.intervalNanos() == known.intervalNanos()
                 || spec.intervalNanos() == shard.overruledIntervalNanos(row);
@@ -228,7 +228,7 @@ final class BeatReportHandler extends ReportHandler {
             || (!spec.hasTimeout() && spec.intervalNanos() == 0);
     return shard.verdict(row) != Verdict.LEFT
         && !shard.hasNeverCome(row)
-        && !known.terms().viaBroker()
+        && !known.preferences().viaBroker()
         && (senders.holder(row) != null || known.transport() == Transport.UDP)
         && sameGrace
         && sameInterval

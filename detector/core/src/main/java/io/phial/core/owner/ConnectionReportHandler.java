@@ -140,7 +140,8 @@ final class ConnectionReportHandler extends ReportHandler {
             ? later
             : senders.register(paced, open.details().caller(), mayBeKnown, nowNanos);
     // A client that was registered before may still follow an interval from that time.
-    boolean mayDiffer = open.isRepeat() && spec.terms().chosen() && spec.terms().follows();
+    boolean mayDiffer =
+        open.isRepeat() && spec.preferences().chosen() && spec.preferences().follows();
     boolean isChosen = mayDiffer || paced.intervalNanos() != spec.intervalNanos();
     return full != null
         ? full

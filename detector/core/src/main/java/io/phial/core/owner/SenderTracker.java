@@ -79,7 +79,7 @@ final class SenderTracker {
   }
 
   boolean isViaBroker(int row) {
-    return row != Shard.NONE && shard.spec(row).terms().viaBroker();
+    return row != Shard.NONE && shard.spec(row).preferences().viaBroker();
   }
 
   /** Whether a row only stands for an expected client of which nothing was ever heard. */

@@ -76,9 +76,9 @@ public final class ClientSpecCodec {
     writeNumber(spec.incarnation(), out);
     writeNumber(spec.intervalNanos(), out);
     writeNumber(spec.graceNanos(), out);
-    writeNumber(spec.terms().marks(), out);
-    writeNumber(spec.terms().declaredMillis(), out);
-    writeNumber(spec.terms().natLimitSeconds(), out);
+    writeNumber(spec.preferences().marks(), out);
+    writeNumber(spec.preferences().declaredMillis(), out);
+    writeNumber(spec.preferences().natLimitSeconds(), out);
     if (hasOptional) {
       WirePrimitives.writeBytes(optional(spec), out);
     }
@@ -106,11 +106,11 @@ public final class ClientSpecCodec {
             zone);
     long graceNanos = readNumber(in, Long.MAX_VALUE);
     spec =
-        spec.withWatch(
+        spec.withType(
                 (flags & JOB) != 0
                     ? new ClientType.Job(graceNanos, null, 0)
                     : new ClientType.Service(graceNanos))
-            .withTerms(
+            .withPreferences(
                 IntervalPreferences.of(
                     (int) readNumber(in, Integer.MAX_VALUE),
                     (int) readNumber(in, Integer.MAX_VALUE),

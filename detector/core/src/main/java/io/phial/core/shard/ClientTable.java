@@ -219,7 +219,7 @@ final class ClientTable implements CheckedClients {
 
   /** Whether the client itself has declared its interval, and no profile has chosen it. */
   boolean hasOwnInterval(int row) {
-    return is(row, RowFlags.DECLARED) && !terms(row).chosen();
+    return is(row, RowFlags.DECLARED) && !preferences(row).chosen();
   }
 
   /** Returns the interval that a client has declared, given the one by which it is judged. */
@@ -301,7 +301,7 @@ final class ClientTable implements CheckedClients {
     int reference = records.idReference(row);
     ids.incarnation(reference, spec.incarnation());
 
-    ids.terms(reference, spec.terms());
+    ids.preferences(reference, spec.preferences());
 
     changeSession(row, spec.session());
   }
@@ -432,8 +432,8 @@ final class ClientTable implements CheckedClients {
     return ids.incarnation(records.idReference(row));
   }
 
-  IntervalPreferences terms(int row) {
-    return ids.terms(records.idReference(row));
+  IntervalPreferences preferences(int row) {
+    return ids.preferences(records.idReference(row));
   }
 
   boolean isViaBroker(int row) {
@@ -470,7 +470,7 @@ final class ClientTable implements CheckedClients {
         Objects.requireNonNullElse(zones.get(row), ""),
         machine(row),
         Objects.requireNonNullElse(addresses.get(row), ""),
-        terms(row),
+        preferences(row),
         watch(row));
   }
 

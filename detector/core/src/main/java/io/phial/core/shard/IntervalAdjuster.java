@@ -81,18 +81,18 @@ public final class IntervalAdjuster {
    * @return the same spec if the load does not affect it
    */
   public ClientSpec underLoad(ClientSpec spec) {
-    IntervalPreferences terms = spec.terms();
-    if (loadSteps == 0 || spec.isJob() || !terms.follows() || !terms.chosen()) {
+    IntervalPreferences preferences = spec.preferences();
+    if (loadSteps == 0 || spec.isJob() || !preferences.follows() || !preferences.chosen()) {
       return spec;
     }
     Profile profile = judge.profiles().of(spec.profile());
-    long nanos = IntervalRule.chosenNanos(profile, terms, 0, loadSteps) / MILLI * MILLI;
+    long nanos = IntervalRule.chosenNanos(profile, preferences, 0, loadSteps) / MILLI * MILLI;
     return nanos > spec.intervalNanos() ? spec.withProfile(spec.profile(), nanos) : spec;
   }
 
   /** Records a client's initial interval. */
   void begins(int row, long intervalNanos) {
-    if (clients.terms(row).follows()) {
+    if (clients.preferences(row).follows()) {
       note(intervalNanos);
     }
   }
@@ -142,8 +142,8 @@ public final class IntervalAdjuster {
   }
 
   private boolean choose(int row) {
-    IntervalPreferences terms = clients.terms(row);
-    if (!terms.follows() || !terms.chosen()) {
+    IntervalPreferences preferences = clients.preferences(row);
+    if (!preferences.follows() || !preferences.chosen()) {
       return false;
     }
     long[] page = records.page(row);
@@ -152,9 +152,10 @@ public final class IntervalAdjuster {
     double lossRate = PhiModel.lossRate(page, at);
     Profile profile = clients.profile(row);
     askedSince++;
-    long chosen = IntervalRule.chosenNanos(profile, terms, lossRate, loadSteps);
+    long chosen = IntervalRule.chosenNanos(profile, preferences, lossRate, loadSteps);
     concernsSome =
-        concernsSome || chosen != IntervalRule.chosenNanos(profile, terms, lossRate, stepsBefore);
+        concernsSome
+            || chosen != IntervalRule.chosenNanos(profile, preferences, lossRate, stepsBefore);
     int code = IntervalCode.encode((int) Math.min(Integer.MAX_VALUE, chosen / MILLI));
     long told = IntervalCode.decode(code) * MILLI;
     long inForce = PhiModel.intervalNanos(page, at);
@@ -196,7 +197,7 @@ public final class IntervalAdjuster {
 
   /** Returns the reason for a client's interval. */
   String explain(int row, double lossRate) {
-    IntervalPreferences terms = clients.terms(row);
+    IntervalPreferences preferences = clients.preferences(row);
     if (clients.intervalNanos(row) == 0) {
       return "it has no schedule";
     }
@@ -205,13 +206,13 @@ public final class IntervalAdjuster {
           ? "learned from its beats"
           : "assumed until enough beats have arrived";
     }
-    if (!terms.chosen()) {
-      int limit = terms.natLimitSeconds();
+    if (!preferences.chosen()) {
+      int limit = preferences.natLimitSeconds();
       return "as declared"
           + (limit == 0 ? "" : ", NAT timeout " + DurationText.exact(Duration.ofSeconds(limit)));
     }
-    boolean follows = terms.follows();
+    boolean follows = preferences.follows();
     return IntervalRule.explain(
-        clients.profile(row), terms, follows ? lossRate : 0, follows ? loadSteps : 0);
+        clients.profile(row), preferences, follows ? lossRate : 0, follows ? loadSteps : 0);
   }
 }

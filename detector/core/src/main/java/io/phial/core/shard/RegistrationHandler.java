@@ -190,8 +190,8 @@ final class RegistrationHandler {
   void reschedule(int row, Schedule schedule) {
     ClientSpec known = clients.spec(row, judge.isJob(row) ? clients.intervalNanos(row) : 0);
     boolean hasLeft = judge.verdict(row) == Verdict.LEFT;
-    if (known.terms().viaBroker()) {
-      known = known.withTerms(IntervalPreferences.NONE);
+    if (known.preferences().viaBroker()) {
+      known = known.withPreferences(IntervalPreferences.NONE);
     } else if (known.isJob() && schedule.isOf(known) && !hasLeft) {
       return;
     }
@@ -242,7 +242,7 @@ final class RegistrationHandler {
   private void start(int row, ClientSpec spec) {
     boolean declared = spec.intervalNanos() > 0;
     long assumed =
-        spec.terms().viaBroker()
+        spec.preferences().viaBroker()
             ? BrokerMessageHandler.ASSUMED_NANOS
             : options.learnIntervalNanosMax();
     long interval = declared ? spec.intervalNanos() : assumed;

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  *     spaces; empty for none
  * @param machine the host that it runs on, a name that {@code ClientTraits} allows; empty for none
  * @param address where its peers can call it, as {@code ClientTraits} allows; empty for none
- * @param terms the preferences used to choose its interval
- * @param watch whether it is a service or a job
+ * @param preferences the preferences used to choose its interval
+ * @param type whether it is a service or a job
  */
 public record ClientSpec(
     String id,
@@ -34,8 +34,8 @@ public record ClientSpec(
     String zone,
     String machine,
     String address,
-    IntervalPreferences terms,
-    ClientType watch) {
+    IntervalPreferences preferences,
+    ClientType type) {
   /** The highest profile number. */
   public static final int PROFILE_MAX = 15;
 
@@ -90,51 +90,51 @@ public record ClientSpec(
   }
 
   /** Returns a copy with the given interval preferences. */
-  public ClientSpec withTerms(IntervalPreferences value) {
-    return with(session, incarnation, intervalNanos, profile, zone, value, watch);
+  public ClientSpec withPreferences(IntervalPreferences value) {
+    return with(session, incarnation, intervalNanos, profile, zone, value, type);
   }
 
   /** Returns a copy with the given zone. */
   public ClientSpec withZone(String value) {
-    return with(session, incarnation, intervalNanos, profile, value, terms, watch);
+    return with(session, incarnation, intervalNanos, profile, value, preferences, type);
   }
 
   public ClientSpec withIncarnation(long value) {
-    return with(session, value, intervalNanos, profile, zone, terms, watch);
+    return with(session, value, intervalNanos, profile, zone, preferences, type);
   }
 
   /** Returns a copy with the given profile and interval. */
   public ClientSpec withProfile(String newProfile, long newIntervalNanos) {
-    return with(session, incarnation, newIntervalNanos, newProfile, zone, terms, watch);
+    return with(session, incarnation, newIntervalNanos, newProfile, zone, preferences, type);
   }
 
   /** Returns a copy with the given session and interval. */
   public ClientSpec withSession(int newSession, long newIntervalNanos) {
-    return with(newSession, incarnation, newIntervalNanos, profile, zone, terms, watch);
+    return with(newSession, incarnation, newIntervalNanos, profile, zone, preferences, type);
   }
 
   /** Returns a copy with the given grace, 0 to {@link #JOB_NANOS_MAX}. It keeps its kind. */
   public ClientSpec withGrace(long nanos) {
-    return withWatch(
+    return withType(
         isJob() ? new ClientType.Job(nanos, cron(), runNanosMax()) : new ClientType.Service(nanos));
   }
 
   /** Returns a copy of the given kind. */
-  public ClientSpec withWatch(ClientType value) {
-    return with(session, incarnation, intervalNanos, profile, zone, terms, value);
+  public ClientSpec withType(ClientType value) {
+    return with(session, incarnation, intervalNanos, profile, zone, preferences, value);
   }
 
   /** Returns a copy that is a job with this schedule. */
   public ClientSpec withSchedule(Schedule schedule) {
     Cron times = schedule.cron().isEmpty() ? null : Cron.of(schedule.cron(), schedule.zone());
     return withProfile(profile, times == null ? schedule.intervalNanos() : times.gapNanosMax())
-        .withWatch(new ClientType.Job(schedule.graceNanos(), times, schedule.runNanosMax()));
+        .withType(new ClientType.Job(schedule.graceNanos(), times, schedule.runNanosMax()));
   }
 
   /** Returns this spec as that of a job, with a grace even if it has declared none. */
   public ClientSpec asJob() {
     long nanos = graceNanos() > 0 ? graceNanos() : UNSCHEDULED_GRACE_NANOS;
-    return withWatch(new ClientType.Job(nanos, cron(), runNanosMax()));
+    return withType(new ClientType.Job(nanos, cron(), runNanosMax()));
   }
 
   /** Returns a copy with the given machine. */
@@ -159,13 +159,13 @@ public record ClientSpec(
         zone,
         newMachine,
         newAddress,
-        terms,
-        watch);
+        preferences,
+        type);
   }
 
   /** Returns a copy that is a job with these times and this longest run time. */
   public ClientSpec withRuns(@Nullable Cron times, long nanosMax) {
-    return withWatch(new ClientType.Job(graceNanos(), times, nanosMax));
+    return withType(new ClientType.Job(graceNanos(), times, nanosMax));
   }
 
   private ClientSpec with(
@@ -174,8 +174,8 @@ public record ClientSpec(
       long interval,
       String profile,
       String zone,
-      IntervalPreferences terms,
-      ClientType watch) {
+      IntervalPreferences preferences,
+      ClientType type) {
     return new ClientSpec(
         id,
         session,
@@ -187,13 +187,13 @@ public record ClientSpec(
         zone,
         machine,
         address,
-        terms,
-        watch);
+        preferences,
+        type);
   }
 
   /** Returns whether the client is a job. Otherwise it is a service. */
   public boolean isJob() {
-    return watch instanceof ClientType.Job;
+    return type instanceof ClientType.Job;
   }
 
   /** Returns whether the client is a service that a fixed timeout judges instead of phi. */
@@ -203,17 +203,17 @@ public record ClientSpec(
 
   /** Returns how late a beat or a run may be, or 0 if that is not declared. */
   public long graceNanos() {
-    return watch.graceNanos();
+    return type.graceNanos();
   }
 
   /** Returns the times of a job's runs, or null. */
   public @Nullable Cron cron() {
-    return watch instanceof ClientType.Job job ? job.cron() : null;
+    return type instanceof ClientType.Job job ? job.cron() : null;
   }
 
   /** Returns the longest run time of a job, or 0 for the default and for a service. */
   public long runNanosMax() {
-    return watch instanceof ClientType.Job job ? job.runNanosMax() : 0;
+    return type instanceof ClientType.Job job ? job.runNanosMax() : 0;
   }
 
   /** Returns the grace of a job that declares none: half its interval, and at least a second. */

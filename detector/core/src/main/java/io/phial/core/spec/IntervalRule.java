@@ -43,27 +43,28 @@ public final class IntervalRule {
    * @return nanoseconds, above 0
    */
   public static long chosenNanos(
-      Profile profile, IntervalPreferences terms, double lossRate, int loadSteps) {
-    double wanted = baseNanos(profile, terms) / lossFactor(profile, terms, lossRate);
+      Profile profile, IntervalPreferences preferences, double lossRate, int loadSteps) {
+    double wanted = baseNanos(profile, preferences) / lossFactor(profile, preferences, lossRate);
     double loaded = Math.max(wanted, shortest(profile)) * loadFactor(profile, loadSteps);
-    return (long) Math.min(Math.min(loaded, longest(profile, terms)), natNanos(terms));
+    return (long) Math.min(Math.min(loaded, longest(profile, preferences)), natNanos(preferences));
   }
 
-  private static boolean isQuiet(Profile profile, IntervalPreferences terms) {
-    return terms.background() && profile.backgroundNanos() > 0;
+  private static boolean isQuiet(Profile profile, IntervalPreferences preferences) {
+    return preferences.background() && profile.backgroundNanos() > 0;
   }
 
-  private static double baseNanos(Profile profile, IntervalPreferences terms) {
-    if (isQuiet(profile, terms)) {
+  private static double baseNanos(Profile profile, IntervalPreferences preferences) {
+    if (isQuiet(profile, preferences)) {
       return profile.backgroundNanos();
     }
-    return terms.declaredMillis() > 0
-        ? terms.declaredMillis() * 1e6
+    return preferences.declaredMillis() > 0
+        ? preferences.declaredMillis() * 1e6
         : profile.detectionNanos() / (profile.missedBeatsMin() + INTERVALS_BESIDE);
   }
 
-  private static double lossFactor(Profile profile, IntervalPreferences terms, double lossRate) {
-    if (lossRate <= 0 || isQuiet(profile, terms)) {
+  private static double lossFactor(
+      Profile profile, IntervalPreferences preferences, double lossRate) {
+    if (lossRate <= 0 || isQuiet(profile, preferences)) {
       return 1;
     }
     double run = profile.deadPhi() / -Math.log10(Math.min(lossRate, LOSS_MAX));
@@ -79,36 +80,36 @@ public final class IntervalRule {
     return profile.intervalNanosMin();
   }
 
-  private static double longest(Profile profile, IntervalPreferences terms) {
-    return isQuiet(profile, terms)
+  private static double longest(Profile profile, IntervalPreferences preferences) {
+    return isQuiet(profile, preferences)
         ? Math.max(profile.intervalNanosMax(), profile.backgroundNanos())
         : profile.intervalNanosMax();
   }
 
-  private static double natNanos(IntervalPreferences terms) {
-    return terms.natLimitSeconds() == 0
+  private static double natNanos(IntervalPreferences preferences) {
+    return preferences.natLimitSeconds() == 0
         ? Double.MAX_VALUE
-        : NAT_SHARE * terms.natLimitSeconds() * Nanos.SECOND;
+        : NAT_SHARE * preferences.natLimitSeconds() * Nanos.SECOND;
   }
 
   /** Explains the chosen interval by listing each factor that affected it. */
   public static String explain(
-      Profile profile, IntervalPreferences terms, double lossRate, int loadSteps) {
+      Profile profile, IntervalPreferences preferences, double lossRate, int loadSteps) {
     StringBuilder text = new StringBuilder("profile ").append(profile.name()).append(": ");
-    text.append(duration(baseNanos(profile, terms)));
-    if (isQuiet(profile, terms)) {
+    text.append(duration(baseNanos(profile, preferences)));
+    if (isQuiet(profile, preferences)) {
       text.append(" in the background");
-    } else if (terms.declaredMillis() > 0) {
+    } else if (preferences.declaredMillis() > 0) {
       text.append(" declared");
     } else {
       text.append(" for DEAD within ").append(duration((double) profile.detectionNanos()));
     }
-    double loss = lossFactor(profile, terms, lossRate);
+    double loss = lossFactor(profile, preferences, lossRate);
     if (loss > 1) {
       text.append(
           String.format(Locale.ROOT, ", / %.1f for %.0f %% beat loss", loss, lossRate * 100));
     }
-    double wanted = baseNanos(profile, terms) / loss;
+    double wanted = baseNanos(profile, preferences) / loss;
     if (wanted < shortest(profile)) {
       text.append(", at least ").append(duration(shortest(profile)));
     }
@@ -117,12 +118,12 @@ public final class IntervalRule {
       text.append(", x ").append(load).append(" for node overload");
     }
     double loaded = Math.max(wanted, shortest(profile)) * load;
-    if (loaded > longest(profile, terms)) {
-      text.append(", at most ").append(duration(longest(profile, terms)));
+    if (loaded > longest(profile, preferences)) {
+      text.append(", at most ").append(duration(longest(profile, preferences)));
     }
-    if (natNanos(terms) < Math.min(loaded, longest(profile, terms))) {
+    if (natNanos(preferences) < Math.min(loaded, longest(profile, preferences))) {
       text.append(", at most ")
-          .append(duration(natNanos(terms)))
+          .append(duration(natNanos(preferences)))
           .append(" to stay below the NAT timeout");
     }
     return text.toString();

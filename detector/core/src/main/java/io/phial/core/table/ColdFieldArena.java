@@ -35,8 +35,8 @@ public final class ColdFieldArena {
   private static final int PAGES_MAX = 1 << (Integer.SIZE - PAGE_BITS);
   private static final int GAP = 8;
   private static final int LENGTH = 12;
-  private static final int TERMS = 13;
-  private static final int HEADER = TERMS + 7;
+  private static final int PREFERENCES = 13;
+  private static final int HEADER = PREFERENCES + 7;
   private static final int DEAD = 0x80;
   private static final int NONE = -1;
 
@@ -272,9 +272,9 @@ public final class ColdFieldArena {
     page(reference).putInt(offset(reference) + GAP, tenthMillis);
   }
 
-  public IntervalPreferences terms(int reference) {
+  public IntervalPreferences preferences(int reference) {
     ByteBuffer page = page(reference);
-    int at = offset(reference) + TERMS;
+    int at = offset(reference) + PREFERENCES;
     int marks = page.get(at + 6);
     int natLimitSeconds = page.getShort(at + 4) & 0xFFFF;
     return marks == 0 && natLimitSeconds == 0
@@ -283,15 +283,16 @@ public final class ColdFieldArena {
   }
 
   public boolean isViaBroker(int reference) {
-    return (page(reference).get(offset(reference) + TERMS + 6) & IntervalPreferences.VIA_BROKER)
+    return (page(reference).get(offset(reference) + PREFERENCES + 6)
+            & IntervalPreferences.VIA_BROKER)
         != 0;
   }
 
-  public void terms(int reference, IntervalPreferences terms) {
+  public void preferences(int reference, IntervalPreferences preferences) {
     page(reference)
-        .putInt(offset(reference) + TERMS, terms.declaredMillis())
-        .putShort(offset(reference) + TERMS + 4, (short) terms.natLimitSeconds())
-        .put(offset(reference) + TERMS + 6, (byte) terms.marks());
+        .putInt(offset(reference) + PREFERENCES, preferences.declaredMillis())
+        .putShort(offset(reference) + PREFERENCES + 4, (short) preferences.natLimitSeconds())
+        .put(offset(reference) + PREFERENCES + 6, (byte) preferences.marks());
   }
 
   private int length(int reference) {

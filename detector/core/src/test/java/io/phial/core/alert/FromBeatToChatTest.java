@@ -601,7 +601,7 @@ class FromBeatToChatTest {
   private void startDevices(String prefix, int count) {
     for (int i = 0; i < count; i++) {
       var spec = new ClientSpec(prefix + i, 0, 0, Transport.UDP, SECOND, false);
-      shard.register(spec.withGrace(SECOND).withTerms(IntervalPreferences.BROKER), nowNanos);
+      shard.register(spec.withGrace(SECOND).withPreferences(IntervalPreferences.BROKER), nowNanos);
     }
   }
 

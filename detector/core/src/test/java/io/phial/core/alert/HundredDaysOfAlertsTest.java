@@ -348,7 +348,7 @@ class HundredDaysOfAlertsTest {
   @Test
   void shouldHaveTablesOfTheSameSizeOnDay50AndDay100() {
     assertThat(sizesByDay.get(100))
-        .containsKeys("BlindPeriods.periods", "AlertTable.entries", "Notifier.told")
+        .containsKeys("BlindPeriods.periods", "AlertTable.entries", "NotificationScheduler.told")
         .containsExactlyEntriesOf(sizesByDay.get(50));
   }
 }

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that the MQTT broker speaks only for clients that nothing else watches. */
 class BrokerReportsTest {
-  private static final ClientSpec DEVICE = udp(0).withTerms(IntervalPreferences.BROKER);
+  private static final ClientSpec DEVICE = udp(0).withPreferences(IntervalPreferences.BROKER);
   private static final Report MESSAGE = new Report.BrokerMessage(DEVICE, true);
   private static final Report WILL = new Report.Will(new Sender.Named(ID), false);
 

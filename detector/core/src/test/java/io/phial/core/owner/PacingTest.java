@@ -24,7 +24,7 @@ class PacingTest {
 
   private static ClientSpec following(ClientSpec spec) {
     return spec.withProfile("adaptive", SECOND)
-        .withTerms(new IntervalPreferences(true, true, 0, false, 0));
+        .withPreferences(new IntervalPreferences(true, true, 0, false, 0));
   }
 
   private void load(int steps) {

@@ -67,7 +67,7 @@ class BrokerMessageHandlerTest {
 
   private static ClientSpec spec(int seconds) {
     return new ClientSpec("plug", 0, 0, Transport.UDP, seconds * SECOND, false)
-        .withTerms(IntervalPreferences.BROKER);
+        .withPreferences(IntervalPreferences.BROKER);
   }
 
   private void connected(int seconds) {
@@ -318,7 +318,7 @@ class BrokerMessageHandlerTest {
   void shouldGiveAMassFailureWithWillsTimeToReconnect() {
     for (int i = 0; i < 30; i++) {
       ClientSpec plug = new ClientSpec("plug-" + i, 0, 0, Transport.UDP, 0, false);
-      broker.onWill(f.register(plug.withTerms(IntervalPreferences.BROKER)), f.now);
+      broker.onWill(f.register(plug.withPreferences(IntervalPreferences.BROKER)), f.now);
     }
     connected(14);
     assertThat(f.shard.count(SUSPECT)).isEqualTo(30);
@@ -329,6 +329,6 @@ class BrokerMessageHandlerTest {
   @Test
   void shouldTellTheNextOwnerAboutTheBroker() throws Exception {
     byte[] stored = ClientRecordCodec.encode(f.shard.record(f.register(spec(1)), "n1", f.now, 1));
-    assertThat(ClientRecordCodec.decode(stored).spec().terms().viaBroker()).isTrue();
+    assertThat(ClientRecordCodec.decode(stored).spec().preferences().viaBroker()).isTrue();
   }
 }

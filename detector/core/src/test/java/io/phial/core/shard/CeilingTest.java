@@ -82,7 +82,7 @@ class CeilingTest {
     int row =
         fixture.register(
             new ClientSpec("plug", 0, 0, Transport.UDP, interval, false)
-                .withTerms(IntervalPreferences.BROKER)
+                .withPreferences(IntervalPreferences.BROKER)
                 .withProfile(profile, interval));
     long from = fixture.now;
     while (shard.verdict(row) != Verdict.DEAD) {

@@ -49,8 +49,9 @@ class IntervalAdjusterTest {
   private int mailbox;
   private long intervalNanos = SECOND;
 
-  private void register(IntervalPreferences terms) {
-    ClientSpec spec = ShardFixture.udp("a", 77).withProfile("s", SECOND).withTerms(terms);
+  private void register(IntervalPreferences preferences) {
+    ClientSpec spec =
+        ShardFixture.udp("a", 77).withProfile("s", SECOND).withPreferences(preferences);
     row = f.register(spec);
   }
 
@@ -129,8 +130,9 @@ class IntervalAdjusterTest {
 
   @Test
   void shouldRegisterWithTheIntervalThatTheLoadAllows() {
-    ClientSpec follows = ShardFixture.udp("a", 77).withProfile("s", SECOND).withTerms(FOLLOWS);
-    ClientSpec keeps = follows.withTerms(new IntervalPreferences(true, false, 0, false, 0));
+    ClientSpec follows =
+        ShardFixture.udp("a", 77).withProfile("s", SECOND).withPreferences(FOLLOWS);
+    ClientSpec keeps = follows.withPreferences(new IntervalPreferences(true, false, 0, false, 0));
     for (int steps = 0; steps <= 7; steps++) {
       f.shard.pacing().loadSteps(steps);
       assertThat(f.shard.pacing().underLoad(follows).intervalNanos())
@@ -201,7 +203,7 @@ class IntervalAdjusterTest {
   void shouldKeepTheTermsAcrossATakeover() throws Exception {
     register(new IntervalPreferences(true, true, 1_500, true, 240));
     byte[] record = ClientRecordCodec.encode(f.shard.record(row, "n1", f.now, 0));
-    assertThat(ClientRecordCodec.decode(record).spec().terms())
+    assertThat(ClientRecordCodec.decode(record).spec().preferences())
         .isEqualTo(new IntervalPreferences(true, true, 1_500, true, 240));
   }
 
@@ -219,15 +221,15 @@ class IntervalAdjusterTest {
       @ForAll @IntRange(max = 65_535) int natSeconds,
       @ForAll @LongRange(max = 1_000) long lossPerMille,
       @ForAll @IntRange(max = 9) int load) {
-    IntervalPreferences terms =
+    IntervalPreferences preferences =
         new IntervalPreferences(true, true, declaredMillis, background, natSeconds);
-    long chosen = IntervalRule.chosenNanos(SERVICE, terms, lossPerMille / 1e3, load);
+    long chosen = IntervalRule.chosenNanos(SERVICE, preferences, lossPerMille / 1e3, load);
     assertThat(chosen).isPositive().isLessThanOrEqualTo(SERVICE.intervalNanosMax());
     if (natSeconds > 0) {
       assertThat(chosen).isLessThanOrEqualTo((long) (0.9 * natSeconds * SECOND));
     } else {
       assertThat(chosen).isGreaterThanOrEqualTo(SERVICE.intervalNanosMin());
     }
-    assertThat(IntervalRule.explain(SERVICE, terms, lossPerMille / 1e3, load)).isNotBlank();
+    assertThat(IntervalRule.explain(SERVICE, preferences, lossPerMille / 1e3, load)).isNotBlank();
   }
 }

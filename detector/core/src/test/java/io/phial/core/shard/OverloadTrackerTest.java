@@ -84,7 +84,7 @@ class OverloadTrackerTest {
         new PriorityQueue<>(Comparator.comparing(SimulatedClient::nextNanos));
     for (int i = 0; i < CLIENTS; i++) {
       ClientSpec spec = ShardFixture.udp("c" + i, i + 1).withProfile("p", INTERVAL);
-      int row = f.register(spec.withTerms(FOLLOWS));
+      int row = f.register(spec.withPreferences(FOLLOWS));
       fleet.add(new SimulatedClient(row, 1, INTERVAL * i / CLIENTS, INTERVAL));
     }
     SplittableRandom random = new SplittableRandom(3);

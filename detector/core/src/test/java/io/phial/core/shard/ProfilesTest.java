@@ -97,9 +97,9 @@ class ProfilesTest {
   }
 
   private static long chosen(int declaredMillis, boolean background, int natSeconds) {
-    IntervalPreferences terms =
+    IntervalPreferences preferences =
         new IntervalPreferences(true, false, declaredMillis, background, natSeconds);
-    return IntervalRule.chosenNanos(profile("a", 3, List.of()), terms, 0, 0);
+    return IntervalRule.chosenNanos(profile("a", 3, List.of()), preferences, 0, 0);
   }
 
   @Test

@@ -73,7 +73,7 @@ final class UdpSessionEndpoint {
           "interval", "10ms to 24h", String.valueOf(parameters.get("interval")));
     }
     return new Hello(
-        0, 0, spec.incarnation(), (int) millis, id, BeatUrlParameters.usage(parameters));
+        0, 0, spec.incarnation(), (int) millis, id, BeatUrlParameters.traits(parameters));
   }
 
   private void answer(HttpServerRequest request, SessionIssuer.Outcome outcome) {

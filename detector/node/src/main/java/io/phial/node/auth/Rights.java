@@ -222,15 +222,15 @@ public record Rights(
     return this == other
         || (other instanceof Rights that
             && subject.equals(that.subject)
-            && terms().equals(that.terms()));
+            && preferences().equals(that.preferences()));
   }
 
   @Override
   public int hashCode() {
-    return terms().hashCode();
+    return preferences().hashCode();
   }
 
-  private List<Object> terms() {
+  private List<Object> preferences() {
     return List.of(beat, read, expect, admin, probe, expiresAtMillis, pod);
   }
 

@@ -312,7 +312,7 @@ public final class EventService {
                   client.spec().incarnation())
               .withBasis(
                   new VerdictEvent.Basis(
-                      evidence, client.spec().terms().viaBroker(), DOUBTED_SINCE_MILLIS, 0)),
+                      evidence, client.spec().preferences().viaBroker(), DOUBTED_SINCE_MILLIS, 0)),
           owner.isPartial(row));
     }
   }

@@ -161,18 +161,18 @@ public final class BeatUrlParameters {
     } else if (parameters.containsKey("quiet")) {
       throw new InvalidParameterException("quiet does not work with the parameters of a run");
     }
-    ClientTraits usage = usage(parameters);
+    ClientTraits traits = traits(parameters);
     ClientSpec spec;
     try {
       spec =
           profiles
-              .profiled(client, usage, false)
+              .profiled(client, traits, false)
               .withSchedule(
                   new Schedule(
                       parameters.getOrDefault("cron", ""),
                       parameters.getOrDefault("tz", ""),
                       client.intervalNanos(),
-                      usage.graceMillis() * 1_000_000,
+                      traits.graceMillis() * 1_000_000,
                       millis("max-run", parameters.get("max-run"), "31d") * 1_000_000));
     } catch (IllegalArgumentException e) {
       throw new InvalidParameterException(String.valueOf(e.getMessage()));
@@ -189,9 +189,9 @@ public final class BeatUrlParameters {
   }
 
   /** Parses the parameters profile, mode, nat, grace, zone, machine and address. */
-  public static ClientTraits usage(Map<String, String> parameters)
+  public static ClientTraits traits(Map<String, String> parameters)
       throws InvalidParameterException {
-    ClientTraits usage = ClientTraits.NONE;
+    ClientTraits traits = ClientTraits.NONE;
     for (Map.Entry<String, String> entry : parameters.entrySet()) {
       if (ClientTraitsText.isKey(entry.getKey())) {
         ClientTraits said = ClientTraitsText.parse(entry.getKey(), entry.getValue());
@@ -199,10 +199,10 @@ public final class BeatUrlParameters {
           throw new InvalidParameterException(
               ClientTraitsText.bound(entry.getKey()) + was(entry.getValue()));
         }
-        usage = said.after(usage);
+        traits = said.after(traits);
       }
     }
-    return usage;
+    return traits;
   }
 
   /** Parses an interval such as 5s or 2h30m. Returns 0 for null. */

@@ -55,40 +55,40 @@ public final class ClientProfiles {
    * @param mayChoose true if the node may override the declared interval
    * @return the client with its profile name and effective interval
    */
-  public ClientSpec profiled(ClientSpec declared, ClientTraits usage, boolean mayChoose) {
-    ClientSpec spec = usage.zone().isEmpty() ? declared : declared.withZone(usage.zone());
-    spec = usage.machine().isEmpty() ? spec : spec.withMachine(usage.machine());
-    spec = usage.address().isEmpty() ? spec : spec.withAddress(usage.address());
-    if (usage.graceMillis() > 0) {
-      spec = spec.withGrace(usage.graceMillis() * MILLI);
+  public ClientSpec profiled(ClientSpec declared, ClientTraits traits, boolean mayChoose) {
+    ClientSpec spec = traits.zone().isEmpty() ? declared : declared.withZone(traits.zone());
+    spec = traits.machine().isEmpty() ? spec : spec.withMachine(traits.machine());
+    spec = traits.address().isEmpty() ? spec : spec.withAddress(traits.address());
+    if (traits.graceMillis() > 0) {
+      spec = spec.withGrace(traits.graceMillis() * MILLI);
     }
-    if (spec.anonymous() && usage.profile().isEmpty()) {
+    if (spec.anonymous() && traits.profile().isEmpty()) {
       return spec;
     }
-    String name = profiles.choose(usage.profile(), spec.id());
+    String name = profiles.choose(traits.profile(), spec.id());
     Profile profile = profiles.of(name);
-    if (!usage.profile().isEmpty() && !usage.profile().equals(profile.name())) {
+    if (!traits.profile().isEmpty() && !traits.profile().equals(profile.name())) {
       unknownProfiles.increment();
     }
-    int natLimitSeconds = Math.max(0, usage.natLimitSeconds());
+    int natLimitSeconds = Math.max(0, traits.natLimitSeconds());
     boolean isSlow = spec.intervalNanos() / MILLI > ClientIds.INTERVAL_MILLIS_MAX;
     if (!mayChoose || isSlow || spec.graceNanos() > 0 || !profile.isAdaptive()) {
       // Keep the NAT timeout: it explains the client's interval to operators.
       return spec.withProfile(name, spec.intervalNanos())
-          .withTerms(
+          .withPreferences(
               natLimitSeconds == 0
                   ? IntervalPreferences.NONE
                   : new IntervalPreferences(false, false, 0, false, natLimitSeconds));
     }
-    IntervalPreferences terms =
+    IntervalPreferences preferences =
         new IntervalPreferences(
             true,
             false,
             (int) (spec.intervalNanos() / MILLI),
-            usage.mode() == ClientTraits.Mode.BACKGROUND,
+            traits.mode() == ClientTraits.Mode.BACKGROUND,
             natLimitSeconds);
-    long chosen = IntervalRule.chosenNanos(profile, terms, 0, 0);
-    return spec.withProfile(name, intervalMillis(chosen) * MILLI).withTerms(terms);
+    long chosen = IntervalRule.chosenNanos(profile, preferences, 0, 0);
+    return spec.withProfile(name, intervalMillis(chosen) * MILLI).withPreferences(preferences);
   }
 
   /** The longest interval of a client's profile; 0 when it has none. */

@@ -150,7 +150,7 @@ final class ClientQuotas {
     void charge(int row, ClientSpec spec) {
       int size = ClientQuotaWeight.of(spec);
       int tag = tags[row];
-      if (spec.terms().viaBroker()) {
+      if (spec.preferences().viaBroker()) {
         tag = (tag & TAKEN_OVER) | counter(Caller.BROKER.address());
       }
       resize(row, size > sizes[row] && isUsedUp(tag) ? tag | TAKEN_OVER : tag, size);

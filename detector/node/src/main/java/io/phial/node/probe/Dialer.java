@@ -63,7 +63,7 @@ final class Dialer {
               List<InetAddress> allowed =
                   all.stream().filter(one -> networks.refusal(one) == null).toList();
               return allowed.isEmpty()
-                  ? ProbeFailure.badAnswer(firstRefusal(all))
+                  ? ProbeFailure.failWithBadAnswer(firstRefusal(all))
                   : new Race(allowed, url.usedPort()).start();
             });
   }
@@ -81,7 +81,7 @@ final class Dialer {
         .compose(
             refusal ->
                 !refusal.isEmpty()
-                    ? ProbeFailure.badAnswer(refusal)
+                    ? ProbeFailure.failWithBadAnswer(refusal)
                     : lookUp(proxy)
                         .compose(all -> new Race(all, proxy.usedPort()).start())
                         .recover(Dialer::blameProxy));

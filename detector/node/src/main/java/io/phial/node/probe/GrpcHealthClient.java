@@ -49,7 +49,7 @@ final class GrpcHealthClient {
             answer ->
                 isServing(answer, body)
                     ? Future.succeededFuture()
-                    : ProbeFailure.badAnswer("not SERVING"));
+                    : ProbeFailure.failWithBadAnswer("not SERVING"));
   }
 
   private static boolean isServing(HttpResponse answer, Buffer body) {

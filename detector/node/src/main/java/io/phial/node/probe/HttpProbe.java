@@ -167,22 +167,22 @@ final class HttpProbe {
     if (isWanted(answer)) {
       String encodings = answer.headers().get("content-encoding", "").toLowerCase(Locale.ROOT);
       if (!ENCODINGS.containsAll(Arrays.asList(encodings.split("[, ]", -1)))) {
-        return ProbeFailure.badAnswer("the answer has an unknown encoding");
+        return ProbeFailure.failWithBadAnswer("the answer has an unknown encoding");
       }
       return hasText
           ? Future.succeededFuture()
-          : ProbeFailure.badAnswer("the answer lacks the required text");
+          : ProbeFailure.failWithBadAnswer("the answer lacks the required text");
     } else if (status / 100 != 3 || next.isEmpty()) {
-      return ProbeFailure.badAnswer(
+      return ProbeFailure.failWithBadAnswer(
           "answered " + status + (target.status() == 0 ? "" : " instead of " + target.status()));
     } else if (++redirects > REDIRECTS_MAX) {
-      return ProbeFailure.badAnswer("more than " + REDIRECTS_MAX + " redirects");
+      return ProbeFailure.failWithBadAnswer("more than " + REDIRECTS_MAX + " redirects");
     }
     answer.headers().getAll("set-cookie").forEach(header -> cookies.accept(location, header));
     try {
       location = location.resolve(next);
     } catch (IllegalArgumentException e) {
-      return ProbeFailure.badAnswer("redirected to an address that is not http or https");
+      return ProbeFailure.failWithBadAnswer("redirected to an address that is not http or https");
     }
     return load();
   }

@@ -24,7 +24,7 @@ final class ProbeFailure extends RuntimeException {
     this.outcome = outcome;
   }
 
-  static <T> Future<T> badAnswer(String cause) {
+  static <T> Future<T> failWithBadAnswer(String cause) {
     return Future.failedFuture(new ProbeFailure(Outcome.BAD_ANSWER, cause));
   }
 

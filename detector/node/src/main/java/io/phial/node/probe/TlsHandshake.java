@@ -106,16 +106,16 @@ final class TlsHandshake extends ChannelInboundHandlerAdapter {
       Certificate[] sent = engine.getSession().getPeerCertificates();
       List<X509Certificate> chain = Arrays.stream(sent).map(X509Certificate.class::cast).toList();
       if (!isJavaName() && !hasName(chain.get(0).getSubjectAlternativeNames())) {
-        return ProbeFailure.badAnswer("the certificate is for another name");
+        return ProbeFailure.failWithBadAnswer("the certificate is for another name");
       }
       long endMillis = endMillis(chain, List.of(trust.getAcceptedIssuers()));
       onCertificate.accept(endMillis);
       // Java does not check the dates of a certificate that is itself trusted.
       return System.currentTimeMillis() > endMillis
-          ? ProbeFailure.badAnswer("the certificate has expired")
+          ? ProbeFailure.failWithBadAnswer("the certificate has expired")
           : Future.succeededFuture();
     } catch (GeneralSecurityException | SSLPeerUnverifiedException e) {
-      return ProbeFailure.badAnswer("the certificate cannot be read");
+      return ProbeFailure.failWithBadAnswer("the certificate cannot be read");
     }
   }
 

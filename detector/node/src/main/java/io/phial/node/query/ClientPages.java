@@ -276,7 +276,7 @@ final class ClientPages implements GroupScan.Source {
     ConnectionDetails connection = shard.owner().connection(row);
     LatestPayloads.Payload latest = shard.payloads().of(id);
     String protocol = connection == null ? null : connection.protocol();
-    if (client.spec().terms().viaBroker()) {
+    if (client.spec().preferences().viaBroker()) {
       protocol = "broker";
     }
     // A client with a session has switched to datagrams since its last request.

@@ -41,7 +41,7 @@ class ClientProfilesTest {
     NodeConfig limits = ConfigLoader.load(null, Map.of(), flags).config();
     Profiles profiles = CoreOptionsMapper.shard(limits).allProfiles();
     Profile profile = profiles.of(number);
-    ClientTraits usage =
+    ClientTraits traits =
         new ClientTraits(
             profile.name(),
             background ? ClientTraits.Mode.BACKGROUND : ClientTraits.Mode.UNSAID,
@@ -49,13 +49,13 @@ class ClientProfilesTest {
     ClientSpec declared = new ClientSpec("a", 0, 1, Transport.UDP, declaredSeconds * SECOND, false);
 
     ClientSpec chosen =
-        new ClientProfiles(limits, new SimpleMeterRegistry()).profiled(declared, usage, true);
+        new ClientProfiles(limits, new SimpleMeterRegistry()).profiled(declared, traits, true);
     assertThat(chosen.intervalNanos()).isBetween(SECOND / 20, 30 * SECOND);
-    IntervalPreferences terms = chosen.terms().following();
-    assertThat(IntervalRule.chosenNanos(profile, terms, 0, 0) / 1_000_000)
+    IntervalPreferences preferences = chosen.preferences().following();
+    assertThat(IntervalRule.chosenNanos(profile, preferences, 0, 0) / 1_000_000)
         .as("without losses and load")
         .isEqualTo(chosen.intervalNanos() / 1_000_000);
-    assertThat(IntervalRule.chosenNanos(profile, terms, lossPercent / 100.0, load))
+    assertThat(IntervalRule.chosenNanos(profile, preferences, lossPercent / 100.0, load))
         .isBetween(SECOND / 20, 30 * SECOND);
     assertThat(profile.intervalNanosMin()).isEqualTo(SECOND / 20);
   }

@@ -55,8 +55,8 @@ class TextDecodersPropertyTest {
     try {
       Map<String, String> parameters = BeatUrlParameters.parameters(query, KEYS);
       assertThat(KEYS).containsAll(parameters.keySet());
-      ClientTraits usage = BeatUrlParameters.usage(parameters);
-      assertThat(usage.natLimitSeconds()).isBetween(-1, ClientTraits.NAT_SECONDS_MAX);
+      ClientTraits traits = BeatUrlParameters.traits(parameters);
+      assertThat(traits.natLimitSeconds()).isBetween(-1, ClientTraits.NAT_SECONDS_MAX);
       long nanos = BeatUrlParameters.spec("id", Transport.TCP, parameters).intervalNanos();
       assertThat(nanos).isBetween(0L, 86_400_000_000_000L);
     } catch (BeatUrlParameters.InvalidParameterException e) {

@@ -80,7 +80,7 @@ class ClientQuotasTest {
   @Test
   void shouldGiveTheBrokerNoNewQuotaAfterARestart() {
     for (int i = 0; i < 89; i++) {
-      var device = udp(i + "/a").withTerms(IntervalPreferences.BROKER);
+      var device = udp(i + "/a").withPreferences(IntervalPreferences.BROKER);
       shard.restore(new ClientRecord(device, "n1", Verdict.ALIVE, 1, new byte[0]), 0, 0, 0);
       quotas.charge(shard.rowOf(device.id()), device);
     }

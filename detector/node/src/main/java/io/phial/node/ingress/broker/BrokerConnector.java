@@ -287,7 +287,7 @@ public final class BrokerConnector {
     ClientSpec plain = new ClientSpec(id, 0, 0, Transport.UDP, interval.toNanos(), false);
     return profiles
         .profiled(plain, ClientTraits.NONE, /* mayChoose= */ false)
-        .withTerms(IntervalPreferences.BROKER)
+        .withPreferences(IntervalPreferences.BROKER)
         .withGrace(grace.toNanos());
   }
 

@@ -128,7 +128,7 @@ public final class HttpIngress {
     ClientSpec spec =
         profiled(
             declared,
-            BeatUrlParameters.usage(parameters),
+            BeatUrlParameters.traits(parameters),
             !"false".equals(parameters.get("follow")));
     if (failure != null && isCheck) {
       var down = new Report.ProbeFailed(spec, caller, failedCheck(parameters, failure));
@@ -360,10 +360,10 @@ public final class HttpIngress {
   }
 
   /** A client that names a profile is expected to follow the interval in each response. */
-  private ClientSpec profiled(ClientSpec spec, ClientTraits usage, boolean mayFollow) {
-    boolean follows = mayFollow && !usage.profile().isEmpty();
-    ClientSpec profiled = profiles.profiled(spec, usage, follows);
-    return follows ? profiled.withTerms(profiled.terms().following()) : profiled;
+  private ClientSpec profiled(ClientSpec spec, ClientTraits traits, boolean mayFollow) {
+    boolean follows = mayFollow && !traits.profile().isEmpty();
+    ClientSpec profiled = profiles.profiled(spec, traits, follows);
+    return follows ? profiled.withPreferences(profiled.preferences().following()) : profiled;
   }
 
   /** Reads a body of any length, and passes on at most its last {@code bytesMax} bytes. */

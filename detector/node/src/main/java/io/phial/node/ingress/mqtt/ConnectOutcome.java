@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id the client id, or a generated id for an observer
  * @param isObserver true if the client has no id of its own
- * @param terms the parameters of this connection
+ * @param parameters the parameters of this connection
  * @param zone the client's failure domain; may be empty
  * @param machine the host that it runs on; may be empty
  * @param address where its peers can call it; may be empty
@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 record ConnectOutcome(
     String id,
     boolean isObserver,
-    SessionParameters terms,
+    SessionParameters parameters,
     String zone,
     String machine,
     String address,
@@ -170,17 +170,17 @@ record ConnectOutcome(
       boolean v5) {
     ClientSpec spec =
         new ClientSpec(id, 0, 0, Transport.TCP, keepAliveSeconds * SECOND, id.isEmpty());
-    ClientTraits usage = ClientTraits.NONE;
+    ClientTraits traits = ClientTraits.NONE;
     for (MqttProperties.MqttProperty<?> property :
         requested.getProperties(MqttProperties.USER_PROPERTY)) {
       if (property.value() instanceof MqttProperties.StringPair pair
           && pair.key.startsWith(PROPERTY_PREFIX)) {
         String key = pair.key.substring(PROPERTY_PREFIX.length());
         ClientTraits declared = ClientTraitsText.parse(key, pair.value);
-        usage = declared == null ? usage : declared.after(usage);
+        traits = declared == null ? traits : declared.after(traits);
       }
     }
-    return id.isEmpty() ? spec : profiles.profiled(spec, usage, v5);
+    return id.isEmpty() ? spec : profiles.profiled(spec, traits, v5);
   }
 
   /** Returns the Server Reference property, or no properties if no other node is known. */
@@ -240,11 +240,11 @@ record ConnectOutcome(
   /** Returns the client to register. */
   ClientSpec spec() {
     long intervalMillis =
-        terms.keepAliveSeconds() == 0
+        parameters.keepAliveSeconds() == 0
             ? ClientIds.INTERVAL_MILLIS_MAX
-            : terms.timeoutSeconds() * 1000L;
+            : parameters.timeoutSeconds() * 1000L;
     return new ClientSpec(id, 0, 0, Transport.TCP, 0, false)
-        .withProfile(terms.profile(), intervalMillis * 1_000_000L)
+        .withProfile(parameters.profile(), intervalMillis * 1_000_000L)
         .withZone(zone)
         .withMachine(machine)
         .withAddress(address)

@@ -43,7 +43,7 @@ final class MqttConnection extends RequestReplyConnection {
   private final MqttIngress ingress;
   // Both are set by CONNECT.
   private String clientId = "";
-  private @Nullable SessionParameters terms;
+  private @Nullable SessionParameters parameters;
 
   // True once the client has its CONNACK.
   private boolean isAccepted;
@@ -88,13 +88,13 @@ final class MqttConnection extends RequestReplyConnection {
   }
 
   private boolean takeNext(ByteBuf bytes) {
-    if (terms == null && bytes.isReadable() && !PacketCodec.isConnect(bytes)) {
+    if (parameters == null && bytes.isReadable() && !PacketCodec.isConnect(bytes)) {
       // This is not MQTT. Do not wait for the rest of a packet that may never arrive.
       expel(Disconnect.PROTOCOL_ERROR);
       return false;
     }
     // A CONNECT switches the codec's version, so keep it away from the codecs of connected clients.
-    SessionParameters agreed = PacketCodec.isConnect(bytes) ? null : terms;
+    SessionParameters agreed = PacketCodec.isConnect(bytes) ? null : parameters;
     MqttMessage packet = ingress.codec(agreed).read(bytes);
     if (packet == null) {
       return false;
@@ -113,7 +113,7 @@ final class MqttConnection extends RequestReplyConnection {
   private void take(MqttMessage packet, long idleNanos) {
     if (packet.decoderResult().isFailure()) {
       onMalformed(packet.decoderResult().cause());
-    } else if (terms != null) {
+    } else if (parameters != null) {
       if (!hasClient()
           && ConnectOutcome.isObserverId(clientId)
           && admit(ingress.guard(), null) != null) {
@@ -132,11 +132,11 @@ final class MqttConnection extends RequestReplyConnection {
   private void onMalformed(Throwable cause) {
     boolean tooLong = cause instanceof TooLongFrameException;
     (tooLong ? counters().oversized : counters().malformed).increment();
-    if (terms == null) {
+    if (parameters == null) {
       String why = ClientIds.printable(String.valueOf(cause.getMessage()));
       counters().logRefused("", address(), "unreadable CONNECT: " + why);
     }
-    if (terms == null && cause instanceof MqttUnacceptableProtocolVersionException) {
+    if (parameters == null && cause instanceof MqttUnacceptableProtocolVersionException) {
       // Use the 3.1.1 code, since the client does not support 5 (MQTT 5, section 3.1.2.2).
       send(
           OutgoingPackets.connAck(
@@ -174,7 +174,7 @@ final class MqttConnection extends RequestReplyConnection {
       close();
       return;
     }
-    terms = ingress.terms(accepted.terms());
+    parameters = ingress.parameters(accepted.parameters());
     if (!accepted.isObserver()) {
       if (!declare(ingress.sink(), ingress.profiles(), accepted.spec())) {
         return;
@@ -191,12 +191,12 @@ final class MqttConnection extends RequestReplyConnection {
     clientId = accepted.id();
 
     suit(ingress.sockets(), ingress.profiles().longestIntervalNanos(accepted.spec()));
-    isPunctual = terms.timeoutSeconds() == terms.keepAliveSeconds();
-    dueNanos = heardNanos + terms.limitNanos();
+    isPunctual = parameters.timeoutSeconds() == parameters.keepAliveSeconds();
+    dueNanos = heardNanos + parameters.limitNanos();
     isAccepted = !isHolding();
     MqttMessage connAck = OutgoingPackets.connAck(outcome.code(), outcome.properties());
     var unused =
-        written(ingress.codec(terms).write(connAck)).addListener(sent -> isAccepted = true);
+        written(ingress.codec(parameters).write(connAck)).addListener(sent -> isAccepted = true);
   }
 
   private void takeOfClient(MqttMessage packet, long idleNanos) {
@@ -224,7 +224,7 @@ final class MqttConnection extends RequestReplyConnection {
 
   // Ping timing shows whether the client adopted a shorter keep-alive than it requested.
   private void lookAtPace(long idleNanos) {
-    SessionParameters known = Objects.requireNonNull(terms);
+    SessionParameters known = Objects.requireNonNull(parameters);
     if (!isPunctual && known.isTold(idleNanos)) {
       isPunctual = true;
       report(from -> new Report.Interval(from, known.keepAliveSeconds() * 1000));
@@ -269,7 +269,8 @@ final class MqttConnection extends RequestReplyConnection {
       beat(NO_PAYLOAD);
       return CODE_NOT_AUTHORIZED;
     }
-    int ofProfile = ingress.profiles().payloadBytesMax(Objects.requireNonNull(terms).profile());
+    int ofProfile =
+        ingress.profiles().payloadBytesMax(Objects.requireNonNull(parameters).profile());
     int bytesMax = Math.min(ingress.options().payloadBytesMax(), ofProfile);
     beat(counters().shortened(ByteBufUtil.getBytes(publish.payload()), bytesMax));
     return 0;
@@ -279,7 +280,7 @@ final class MqttConnection extends RequestReplyConnection {
     try {
       String duration = publish.payload().toString(StandardCharsets.US_ASCII);
       int millis =
-          ingress.profiles().quietMillis(Objects.requireNonNull(terms).profile(), duration);
+          ingress.profiles().quietMillis(Objects.requireNonNull(parameters).profile(), duration);
       counters().beats.increment();
       silent = true;
       reportQuiet(millis);
@@ -344,18 +345,18 @@ final class MqttConnection extends RequestReplyConnection {
   }
 
   private boolean isV5() {
-    return terms != null && terms.isV5();
+    return parameters != null && parameters.isV5();
   }
 
   private void send(MqttMessage packet) {
     if (!ended) {
-      write(ingress.codec(terms).write(packet));
+      write(ingress.codec(parameters).write(packet));
     }
   }
 
   private void answer(MqttMessage packet) {
     if (!ended) {
-      writeAnswer(ingress.codec(terms).write(packet));
+      writeAnswer(ingress.codec(parameters).write(packet));
     }
   }
 
@@ -389,7 +390,7 @@ final class MqttConnection extends RequestReplyConnection {
 
   @Override
   public void onDue(long nowNanos) {
-    SessionParameters known = terms;
+    SessionParameters known = parameters;
     if (known == null) {
       dueNanos = nowNanos + STRANGER_NANOS;
       if (nowNanos - heardNanos >= ingress.sockets().handshakeNanosMax()) {

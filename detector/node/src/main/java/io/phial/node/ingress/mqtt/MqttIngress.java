@@ -29,9 +29,9 @@ public final class MqttIngress extends ConnectionIngress<MqttIngressOptions, Mqt
   private static final long STOP_MILLIS = 500;
 
   /** The size of the session parameter cache; a power of two. */
-  private static final int KNOWN_TERMS = 64;
+  private static final int CACHED_PARAMETERS = 64;
 
-  private final SessionParameters[] known = new SessionParameters[KNOWN_TERMS];
+  private final SessionParameters[] known = new SessionParameters[CACHED_PARAMETERS];
   private final PacketCodec unauthenticated;
   private final PacketCodec before5;
   private final PacketCodec from5;
@@ -104,8 +104,8 @@ public final class MqttIngress extends ConnectionIngress<MqttIngressOptions, Mqt
   }
 
   /** Returns an equal cached instance if there is one, to save memory. */
-  SessionParameters terms(SessionParameters agreed) {
-    int at = agreed.hashCode() & KNOWN_TERMS - 1;
+  SessionParameters parameters(SessionParameters agreed) {
+    int at = agreed.hashCode() & CACHED_PARAMETERS - 1;
     if (!agreed.equals(known[at])) {
       known[at] = agreed;
     }
@@ -115,13 +115,13 @@ public final class MqttIngress extends ConnectionIngress<MqttIngressOptions, Mqt
   /**
    * Returns the codec for a client.
    *
-   * @param terms null until CONNECT is accepted. A rejection is encoded in the CONNECT's version
-   *     only if it is written immediately
+   * @param parameters null until CONNECT is accepted. A rejection is encoded in the CONNECT's
+   *     version only if it is written immediately
    */
-  PacketCodec codec(@Nullable SessionParameters terms) {
-    if (terms == null) {
+  PacketCodec codec(@Nullable SessionParameters parameters) {
+    if (parameters == null) {
       return unauthenticated;
     }
-    return terms.isV5() ? from5 : before5;
+    return parameters.isV5() ? from5 : before5;
   }
 }

@@ -5,7 +5,7 @@ import static io.phial.common.Nanos.SECOND;
 
 /**
  * The negotiated parameters of a connection. Most clients have the same values and share an
- * instance ({@link MqttIngress#terms}).
+ * instance ({@link MqttIngress#parameters}).
  *
  * @param isV5 true for MQTT 5
  * @param keepAliveSeconds the negotiated keep-alive, or 0 for none

@@ -19,8 +19,8 @@ final class DeclaredParameters {
 
   /** Returns the declared interval, or 0. It may differ from the effective interval. */
   static long nanos(ClientSpec spec) {
-    return spec.terms().chosen()
-        ? spec.terms().declaredMillis() * 1_000_000L
+    return spec.preferences().chosen()
+        ? spec.preferences().declaredMillis() * 1_000_000L
         : spec.intervalNanos();
   }
 
@@ -32,8 +32,8 @@ final class DeclaredParameters {
     return (!line.id().isEmpty() && !line.id().equals(current.id()))
         || (line.intervalMillis() > 0 && nanos(line) != nanos(current))
         || (line.incarnation() > 0 && line.incarnation() != current.incarnation())
-        || (line.canFollow() && !current.terms().follows())
-        || !line.usage().after(known).equals(known);
+        || (line.canFollow() && !current.preferences().follows())
+        || !line.traits().after(known).equals(known);
   }
 
   /** Returns the client to register. Values that the line omits keep their current value. */
@@ -41,7 +41,7 @@ final class DeclaredParameters {
       String id,
       BeatLine line,
       @Nullable ClientSpec current,
-      ClientTraits usage,
+      ClientTraits traits,
       ClientProfiles profiles) {
     boolean anonymous = line.id().isEmpty() && (current == null || current.anonymous());
     long intervalNanos = nanos(line);
@@ -54,10 +54,10 @@ final class DeclaredParameters {
         new ClientSpec(id, 0, incarnation, Transport.TCP, intervalNanos, anonymous);
     // Clients that cannot follow interval changes keep their declared interval. So do background
     // clients that declare one, because only they know how long their idle connection survives.
-    boolean follows = line.canFollow() || (current != null && current.terms().follows());
-    boolean keeps = usage.mode() == ClientTraits.Mode.BACKGROUND && line.intervalMillis() > 0;
-    ClientSpec profiled = profiles.profiled(declared, usage, follows && !keeps);
-    return follows ? profiled.withTerms(profiled.terms().following()) : profiled;
+    boolean follows = line.canFollow() || (current != null && current.preferences().follows());
+    boolean keeps = traits.mode() == ClientTraits.Mode.BACKGROUND && line.intervalMillis() > 0;
+    ClientSpec profiled = profiles.profiled(declared, traits, follows && !keeps);
+    return follows ? profiled.withPreferences(profiled.preferences().following()) : profiled;
   }
 
   /**

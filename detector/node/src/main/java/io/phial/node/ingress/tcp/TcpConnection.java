@@ -48,7 +48,7 @@ final class TcpConnection extends ClientConnection
   // Kept only mid-message, before the first beat, or after an error.
   private @Nullable LineParser parser;
   private @Nullable ClientSpec spec;
-  private ClientTraits usage = ClientTraits.NONE;
+  private ClientTraits traits = ClientTraits.NONE;
   // Allocated only while a reply is pending, because most connections are idle.
   private @Nullable StringBuilder answer;
   // True if the current chunk had a beat.
@@ -203,7 +203,7 @@ final class TcpConnection extends ClientConnection
       onError("this connection belongs to " + current.id(), false);
       return;
     }
-    boolean registers = current == null || DeclaredParameters.differs(line, current, usage);
+    boolean registers = current == null || DeclaredParameters.differs(line, current, traits);
     if (ended || !chargeMessage() || (registers && !named && !mayRegister(line.id()))) {
       return;
     }
@@ -282,7 +282,7 @@ final class TcpConnection extends ClientConnection
 
   /** Sends the effective interval, unless it is unchanged and the client just declared it. */
   private void nameInterval(BeatLine line, @Nullable ClientSpec before) {
-    if (spec != null && spec.terms().follows() && DeclaredParameters.hasShortInterval(spec)) {
+    if (spec != null && spec.preferences().follows() && DeclaredParameters.hasShortInterval(spec)) {
       long nanos = spec.intervalNanos();
       if (nanos != DeclaredParameters.nanos(line)
           || (before != null && nanos != before.intervalNanos())) {
@@ -424,8 +424,8 @@ final class TcpConnection extends ClientConnection
     if (current != null && !current.id().equals(id)) {
       reportClosed(Cause.RELEASED);
     }
-    usage = line.usage().after(usage);
-    ClientSpec next = DeclaredParameters.spec(id, line, current, usage, ingress.profiles());
+    traits = line.traits().after(traits);
+    ClientSpec next = DeclaredParameters.spec(id, line, current, traits, ingress.profiles());
     spec = next;
     beaten = false;
     writeAnswer();
@@ -476,7 +476,7 @@ final class TcpConnection extends ClientConnection
       onError("DOWN needs a connection of its own", false);
     } else if (!ended && chargeMessage() && mayRegister(line.id())) {
       ClientProfiles profiles = ingress.profiles();
-      ClientSpec client = DeclaredParameters.spec(line.id(), line, null, line.usage(), profiles);
+      ClientSpec client = DeclaredParameters.spec(line.id(), line, null, line.traits(), profiles);
       writeAnswer();
       reportDown(ingress.sink(), profiles, client, check);
       say("OK\n");

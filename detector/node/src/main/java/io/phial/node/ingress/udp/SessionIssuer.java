@@ -118,9 +118,11 @@ public final class SessionIssuer {
             Transport.UDP,
             hello.intervalMillis() * MILLI,
             false);
-    ClientSpec profiled = profiles.profiled(declared, hello.usage(), true);
+    ClientSpec profiled = profiles.profiled(declared, hello.traits(), true);
     // A client that declares traits also understands intervals in acknowledgements.
-    return hello.usage().isSaid() ? profiled.withTerms(profiled.terms().following()) : profiled;
+    return hello.traits().isSaid()
+        ? profiled.withPreferences(profiled.preferences().following())
+        : profiled;
   }
 
   private Welcome welcome(
@@ -131,7 +133,7 @@ public final class SessionIssuer {
     int intervalMillis =
         Math.min(Math.max(millis, ClientIds.INTERVAL_MILLIS_MIN), ClientIds.INTERVAL_MILLIS_MAX);
     // A simple client, which declares no traits, picks the time of its first beat itself.
-    int firstMillis = hello.usage().isSaid() ? profiles.firstBeatMillis(intervalMillis) : -1;
+    int firstMillis = hello.traits().isSaid() ? profiles.firstBeatMillis(intervalMillis) : -1;
     if (isOpen) {
       return new Welcome(
           hello.nonce(), session, secret.keyOf(session), intervalMillis, firstMillis);

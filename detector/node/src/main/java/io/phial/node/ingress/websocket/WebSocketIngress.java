@@ -171,11 +171,12 @@ public final class WebSocketIngress
         new ClientSpec(id, 0, declared.incarnation(), Transport.TCP, interval, anonymous);
     // The node can choose the ping interval, but not how often a page sends messages.
     boolean messagesOnly = count.equals("messages");
-    ClientTraits usage = BeatUrlParameters.usage(parameters);
-    ClientSpec profiled = profiles().profiled(spec, usage, !messagesOnly);
+    ClientTraits traits = BeatUrlParameters.traits(parameters);
+    ClientSpec profiled = profiles().profiled(spec, traits, !messagesOnly);
     return messagesOnly
         ? new WebSocketConnection.Claim(profiled, true)
-        : new WebSocketConnection.Claim(profiled.withTerms(profiled.terms().following()), false);
+        : new WebSocketConnection.Claim(
+            profiled.withPreferences(profiled.preferences().following()), false);
   }
 
   /** Called when an upgrade has completed. */

@@ -19,8 +19,8 @@ class SessionParametersTest {
     "12, 10, 12, false"
   })
   void shouldTellByAPingWhichKeepAliveAClientKeeps(int asked, int told, int idle, boolean isTold) {
-    SessionParameters terms = new SessionParameters(true, told, asked, "");
-    assertThat(terms.isTold(idle * 1_000_000_000L)).isEqualTo(isTold);
-    assertThat(terms.timeoutSeconds()).isEqualTo(asked);
+    SessionParameters parameters = new SessionParameters(true, told, asked, "");
+    assertThat(parameters.isTold(idle * 1_000_000_000L)).isEqualTo(isTold);
+    assertThat(parameters.timeoutSeconds()).isEqualTo(asked);
   }
 }

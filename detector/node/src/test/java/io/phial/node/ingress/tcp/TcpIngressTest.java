@@ -203,7 +203,7 @@ class TcpIngressTest {
       }
     }
     assertThat(sink.specs).as("it repeats what it declared, not what it was told").hasSize(1);
-    assertThat(sink.specs.get(0).terms().follows()).isTrue();
+    assertThat(sink.specs.get(0).preferences().follows()).isTrue();
 
     client.send("HEARTBEAT interval=2s\n");
     assertThat(client.line()).isEqualTo("ACK");
