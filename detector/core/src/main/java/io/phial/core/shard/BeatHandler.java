@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the beats of services. A typical beat, from an ALIVE client with a declared interval,
- * touches only the client's record.
+ * touches only the client's row.
  */
 final class BeatHandler {
   /** Stored when a client's last sequence number is unknown. */
@@ -32,7 +32,7 @@ final class BeatHandler {
 
   private final ShardClock clock;
   private final ClientTable clients;
-  private final RowStorage records;
+  private final RowStorage storage;
   private final ClientJudge judge;
   private final BlindPeriods blind;
   private final IntervalAdjuster pacing;
@@ -51,7 +51,7 @@ final class BeatHandler {
     this.pacing = pacing;
     this.clock = clock;
     this.clients = clients;
-    this.records = clients.records();
+    this.storage = clients.storage();
     this.judge = judge;
     this.blind = judge.blind();
     this.recorded = clients.traces();
@@ -68,14 +68,14 @@ final class BeatHandler {
    * @param endsGap false if the beat says nothing about the accuracy of phi
    */
   void observe(int row, boolean endsGap) {
-    counter.onBeat(row, records.flags(row), endsGap && testsPhi(row), judge.rareFlags());
+    counter.onBeat(row, storage.flags(row), endsGap && testsPhi(row), judge.rareFlags());
     traces.onBeat(row);
   }
 
   /** Implements {@link Shard#onBeats}. */
   int onBeats(int[] rows, int[] sequences, int count, long nowNanos) {
     clock.input(nowNanos);
-    int inUse = records.touch(rows, count);
+    int inUse = storage.touch(rows, count);
     if (inUse < count) {
       throw new IllegalArgumentException(
           "all rows must be in use: requested " + count + ", in use " + inUse);
@@ -103,7 +103,7 @@ final class BeatHandler {
   /** Implements {@link Shard#onLateBeat}. */
   boolean onLateBeat(int row, int sequence, long ageNanos, long nowNanos) {
     clock.input(nowNanos);
-    records.check(row);
+    storage.check(row);
     if (recorded.contains(row) && isAccepted(row, sequence)) {
       traces.onBeat(row);
     }
@@ -120,8 +120,8 @@ final class BeatHandler {
   }
 
   private void tell(ArrivalListener listener, int row, int sequence) {
-    records.check(row);
-    int beats = ahead(records.page(row)[records.at(row) + RowStorage.COUNTERS], sequence);
+    storage.check(row);
+    int beats = ahead(storage.page(row)[storage.at(row) + RowStorage.COUNTERS], sequence);
     if (beats >= 0 && !judge.isJob(row) && judge.verdict(row) != Verdict.LEFT) {
       long silenceNanos = clock.nowNanos() - clients.lastArrivalNanos(row);
       listener.onArrival(clients.id(row), beats, clock.nowNanos() - silenceNanos, clock.nowNanos());
@@ -132,7 +132,7 @@ final class BeatHandler {
     if (recorded.contains(row) && isAccepted(row, sequence)) {
       traces.onBeat(row);
     }
-    records.check(row);
+    storage.check(row);
     return onAnyBeat(row, sequence);
   }
 
@@ -142,9 +142,9 @@ final class BeatHandler {
    */
   void onKeepAlive(int row, long nowNanos) {
     clock.input(nowNanos);
-    records.check(row);
-    long[] page = records.page(row);
-    int at = records.at(row);
+    storage.check(row);
+    long[] page = storage.page(row);
+    int at = storage.at(row);
     long counters = page[at + RowStorage.COUNTERS];
     int flags = (int) (counters >>> RowStorage.FLAGS_SHIFT);
 
@@ -160,8 +160,8 @@ final class BeatHandler {
   }
 
   private boolean onAnyBeat(int row, int sequence) {
-    long[] page = records.page(row);
-    int at = records.at(row);
+    long[] page = storage.page(row);
+    int at = storage.at(row);
     long counters = page[at + RowStorage.COUNTERS];
     int flags = (int) (counters >>> RowStorage.FLAGS_SHIFT);
     int beats = ahead(counters, sequence);
@@ -195,7 +195,7 @@ final class BeatHandler {
 
   /** Whether the present gap says how accurate phi is. After a failed check, it was an outage. */
   private boolean testsPhi(int row) {
-    return isJudgedByPhi(row) && !judge.probes().isReported(row);
+    return isJudgedByPhi(row) && !judge.agentChecks().isReported(row);
   }
 
   private boolean isJudgedByPhi(int row) {
@@ -218,7 +218,7 @@ final class BeatHandler {
   }
 
   private boolean isAccepted(int row, int sequence) {
-    long counters = records.page(row)[records.at(row) + RowStorage.COUNTERS];
+    long counters = storage.page(row)[storage.at(row) + RowStorage.COUNTERS];
     return ahead(counters, sequence) >= 0 && !mayPredateGoodbye(row, sequence);
   }
 
@@ -236,8 +236,8 @@ final class BeatHandler {
 
   /** Updates the estimate and reschedules the deadline if the interval got shorter. */
   private void learn(int row, int beats) {
-    long[] page = records.page(row);
-    int at = records.at(row);
+    long[] page = storage.page(row);
+    int at = storage.at(row);
     long interval = PhiModel.intervalNanos(page, at);
     PhiModel.onArrival(page, at, clock.nowNanos(), beats);
     long found = PhiModel.intervalNanos(page, at);
@@ -256,7 +256,7 @@ final class BeatHandler {
 
   /** Detects and counts a sequence number that is not newer than the client's last one. */
   private boolean isRepeat(int row, int sequence) {
-    boolean repeat = ahead(records.page(row)[records.at(row) + RowStorage.COUNTERS], sequence) < 0;
+    boolean repeat = ahead(storage.page(row)[storage.at(row) + RowStorage.COUNTERS], sequence) < 0;
     repeated += repeat ? 1 : 0;
     return repeat;
   }
@@ -267,7 +267,7 @@ final class BeatHandler {
       return false;
     }
     if (sequence >= 0) {
-      records.sequence(row, sequence & SEQUENCE_MASK);
+      storage.sequence(row, sequence & SEQUENCE_MASK);
       clients.set(row, RowFlags.SEQUENCED, true);
     }
     return true;
@@ -280,7 +280,7 @@ final class BeatHandler {
 
   /** Implements {@link Shard#isOvertaken}. */
   boolean isOvertaken(int row, int sequence) {
-    long counters = records.page(row)[records.at(row) + RowStorage.COUNTERS];
+    long counters = storage.page(row)[storage.at(row) + RowStorage.COUNTERS];
     return sequence >= 0 && ahead(counters, sequence + 1 & SEQUENCE_MASK) < 0;
   }
 
@@ -289,7 +289,7 @@ final class BeatHandler {
     Verdict verdict = judge.verdict(row);
     return verdict == Verdict.LEFT
         ? !isOrdered(row)
-        : verdict != Verdict.ALIVE && sequence + NEAR <= records.sequence(row);
+        : verdict != Verdict.ALIVE && sequence + NEAR <= storage.sequence(row);
   }
 
   /** Returns how far the sequence number advanced: 0 if unknown, -1 if duplicate or older. */
@@ -309,8 +309,8 @@ final class BeatHandler {
 
   /** Counts a beat without updating the estimate. */
   void count(int row) {
-    long[] page = records.page(row);
-    int at = records.at(row) + RowStorage.COUNTERS;
+    long[] page = storage.page(row);
+    int at = storage.at(row) + RowStorage.COUNTERS;
     page[at] = counted(page[at], -1);
   }
 
@@ -387,8 +387,8 @@ final class BeatHandler {
   }
 
   private void arrive(int row, int beats) {
-    long[] page = records.page(row);
-    int at = records.at(row);
+    long[] page = storage.page(row);
+    int at = storage.at(row);
     long nowNanos = clock.nowNanos();
     long gap = nowNanos - PhiModel.lastArrivalNanos(page, at);
     boolean isDeclared = clients.is(row, RowFlags.DECLARED);
@@ -406,10 +406,10 @@ final class BeatHandler {
   }
 
   private void arriveUndeclared(int row, int beats, long gap) {
-    long[] page = records.page(row);
-    int at = records.at(row);
+    long[] page = storage.page(row);
+    int at = storage.at(row);
 
-    int count = RowFlags.cadence(records.flags(row));
+    int count = RowFlags.cadence(storage.flags(row));
     long interval = PhiModel.intervalNanos(page, at);
     if (count < IntervalLearner.KNOWN) {
       PhiModel.onQueued(page, at, clock.nowNanos());
@@ -421,7 +421,7 @@ final class BeatHandler {
     }
     IntervalLearner.Estimate estimate =
         IntervalLearner.onGap(count, clients.candidateInterval(row), gap, interval);
-    records.flags(row, RowFlags.withCadence(records.flags(row), estimate.count()));
+    storage.flags(row, RowFlags.withCadence(storage.flags(row), estimate.count()));
     clients.candidateInterval(row, estimate.gap());
     if (estimate.intervalNanos() > 0) {
       judge.expect(row, estimate.intervalNanos());
@@ -447,7 +447,7 @@ final class BeatHandler {
       return;
     }
     String reason =
-        verdict == Verdict.UNKNOWN && RowFlags.evidence(records.flags(row)) != Evidence.BROKER_AWAY
+        verdict == Verdict.UNKNOWN && RowFlags.evidence(storage.flags(row)) != Evidence.BROKER_AWAY
             ? ClientReasonText.heardAgain(before)
             : ClientReasonText.back(before, verdict, restarted);
     judge.change(row, Verdict.ALIVE, evidence, reason);
@@ -461,8 +461,8 @@ final class BeatHandler {
    * @return false if it is a duplicate or the client has left
    */
   boolean onAnnounced(int row, int sequence, long intervalNanos, long quietNanos) {
-    long[] page = records.page(row);
-    int at = records.at(row);
+    long[] page = storage.page(row);
+    int at = storage.at(row);
     long counters = page[at + RowStorage.COUNTERS];
     boolean left = judge.verdict(row) == Verdict.LEFT;
     if (judge.isJob(row)
@@ -476,7 +476,7 @@ final class BeatHandler {
     if (intervalNanos > 0) {
       clients.set(row, RowFlags.DECLARED, true);
       clients.overrule(row, 0);
-      records.flags(row, RowFlags.withCadence(records.flags(row), 0));
+      storage.flags(row, RowFlags.withCadence(storage.flags(row), 0));
     }
     long interval = intervalNanos > 0 ? intervalNanos : before.intervalNanos();
     long quiet = Math.max(0, Math.min(PhiModel.INTERVAL_NANOS_MAX, quietNanos));

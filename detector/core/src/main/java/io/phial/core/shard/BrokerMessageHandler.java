@@ -52,7 +52,7 @@ public final class BrokerMessageHandler {
 
   private final ShardClock clock;
   private final ClientTable clients;
-  private final RowStorage records;
+  private final RowStorage storage;
   private final ClientJudge judge;
   private final BeatHandler beats;
   private final BlindPeriods blind;
@@ -67,7 +67,7 @@ public final class BrokerMessageHandler {
       ShardClock clock, ClientTable clients, ClientJudge judge, BeatHandler beats) {
     this.clock = clock;
     this.clients = clients;
-    this.records = clients.records();
+    this.storage = clients.storage();
     this.judge = judge;
     this.beats = beats;
     this.blind = judge.blind();
@@ -114,8 +114,8 @@ public final class BrokerMessageHandler {
     if (!blind.isBrokerAway()) {
       blind.onBrokerMissed(confirmedBeforeNanos, true, nowNanos);
       blind.brokerAway(true, nowNanos);
-      for (int row = 0; row < records.rowsBound(); row++) {
-        if (records.isInUse(row) && clients.isViaBroker(row) && !judge.verdict(row).isOver()) {
+      for (int row = 0; row < storage.rowsBound(); row++) {
+        if (storage.isInUse(row) && clients.isViaBroker(row) && !judge.verdict(row).isOver()) {
           judge.recheck(row, 0);
         }
       }
@@ -149,7 +149,7 @@ public final class BrokerMessageHandler {
         left > 0
             && !isDeclared(row)
             && judge.verdict(row) == Verdict.DEAD
-            && RowFlags.evidence(records.flags(row)) == Evidence.SILENCE;
+            && RowFlags.evidence(storage.flags(row)) == Evidence.SILENCE;
     if (keeps) {
       judge.recheck(row, left);
     }
@@ -161,7 +161,7 @@ public final class BrokerMessageHandler {
    * the client also misses its next message.
    */
   public void onRetainedWill(int row) {
-    records.check(row);
+    storage.check(row);
     long lastNanos = clients.lastArrivalNanos(row);
     if (!judge.verdict(row).isOver()
         && clients.timeoutGraceNanos(row) == 0
@@ -176,7 +176,7 @@ public final class BrokerMessageHandler {
 
   /** Records a last will that the broker has just published. */
   public void onWill(int row, long nowNanos) {
-    records.check(row);
+    storage.check(row);
     clock.input(nowNanos);
     judge.closed(row);
   }
@@ -188,7 +188,7 @@ public final class BrokerMessageHandler {
 
   /** Records a message as a beat. */
   public void onMessage(int row, long nowNanos) {
-    records.check(row);
+    storage.check(row);
     clock.input(nowNanos);
     long last = clients.lastArrivalNanos(row);
     long gap = clock.nowNanos() - last;
@@ -204,7 +204,7 @@ public final class BrokerMessageHandler {
       judge.expect(row, clients.intervalNanos(row));
     } else if (clients.is(row, RowFlags.DECLARED)) {
       arrive(row, gap);
-    } else if (RowFlags.cadence(records.flags(row)) < IntervalLearner.KNOWN) {
+    } else if (RowFlags.cadence(storage.flags(row)) < IntervalLearner.KNOWN) {
       learn(row, Math.min(gap, LEARNED_NANOS_MAX));
     } else {
       adapt(row, Math.min(gap, LEARNED_NANOS_MAX));
@@ -222,7 +222,7 @@ public final class BrokerMessageHandler {
   private boolean isSpoiled(int row, long last, long gap) {
     boolean needed =
         !isDeclared(row)
-            && (RowFlags.cadence(records.flags(row)) < IntervalLearner.KNOWN
+            && (RowFlags.cadence(storage.flags(row)) < IntervalLearner.KNOWN
                 || judge.verdict(row) == Verdict.DEAD);
     long blindNanos = judge.deadlines().blindTime(row).nanosBetween(last, clock.nowNanos());
     return blindNanos > (needed ? TOLERANCE * gap : 0);
@@ -235,9 +235,9 @@ public final class BrokerMessageHandler {
     if (Math.abs(gap - interval) <= TOLERANCE * interval
         && clients.timeoutGraceNanos(row) == 0
         && !clock.isSettling()) {
-      PhiModel.onArrival(records.page(row), records.at(row), now, 0);
+      PhiModel.onArrival(storage.page(row), storage.at(row), now, 0);
     } else {
-      PhiModel.onQueued(records.page(row), records.at(row), now);
+      PhiModel.onQueued(storage.page(row), storage.at(row), now);
     }
   }
 
@@ -246,7 +246,7 @@ public final class BrokerMessageHandler {
     if (gap < BURST_NANOS) {
       return;
     }
-    int count = RowFlags.cadence(records.flags(row)) + 1;
+    int count = RowFlags.cadence(storage.flags(row)) + 1;
     long longest = Math.max(gap, clients.candidateInterval(row) * MILLI);
     boolean known = count == IntervalLearner.KNOWN;
     remember(row, count, known ? 0 : longest);
@@ -255,7 +255,7 @@ public final class BrokerMessageHandler {
 
   private void adapt(int row, long gap) {
     long interval = clients.intervalNanos(row);
-    int state = RowFlags.cadence(records.flags(row));
+    int state = RowFlags.cadence(storage.flags(row));
     if (gap > (1 + TOLERANCE) * interval) {
       // One death is an outage. A second one soon after it shows that the interval is too short.
       boolean outage = judge.verdict(row) == Verdict.DEAD && state != REVIVED;
@@ -278,7 +278,7 @@ public final class BrokerMessageHandler {
   }
 
   private void remember(int row, int state, long nanos) {
-    records.flags(row, RowFlags.withCadence(records.flags(row), state));
+    storage.flags(row, RowFlags.withCadence(storage.flags(row), state));
     clients.candidateInterval(row, (int) (nanos / MILLI));
   }
 }

@@ -49,12 +49,12 @@ final class ClientJudge {
   private final ShardOptions options;
   private final VerdictSink sink;
   private final ClientTable clients;
-  private final RowStorage records;
+  private final RowStorage storage;
   private final TimingWheel wheel;
   private final DeadRowQueue retired = new DeadRowQueue();
   private final ShardClock clock;
   private final Profiles profiles;
-  private final AgentCheckFailures probes;
+  private final AgentCheckFailures agentChecks;
   private final CheckTable checks;
   private final BlindPeriods blind;
   private final Deadlines deadlines;
@@ -75,13 +75,13 @@ final class ClientJudge {
     this.options = options;
     this.sink = sink;
     this.clients = clients;
-    this.records = clients.records();
+    this.storage = clients.storage();
     this.wheel = wheel;
     this.versions = new ServiceStateVersions(clients);
     this.blind = blind;
     this.clock = clock;
     this.profiles = options.allProfiles();
-    this.probes = new AgentCheckFailures(clients, clients::lastArrivalNanos);
+    this.agentChecks = new AgentCheckFailures(clients, clients::lastArrivalNanos);
     this.checks = new CheckTable(clients, clock, sink::onFailedChecks);
     this.deadlines = new Deadlines(clients, blind, clock, options.reconnectGraceNanos());
     this.traces = new ClientTraces(clock, clients, deadlines);
@@ -103,8 +103,8 @@ final class ClientJudge {
     return profiles;
   }
 
-  AgentCheckFailures probes() {
-    return probes;
+  AgentCheckFailures agentChecks() {
+    return agentChecks;
   }
 
   CheckTable checks() {
@@ -116,13 +116,13 @@ final class ClientJudge {
   }
 
   void recheck(int row, long inNanos) {
-    records.deadline(row, clock.nowNanos() + inNanos);
+    storage.deadline(row, clock.nowNanos() + inNanos);
     wheel.schedule(row);
   }
 
   /** Expects beats at this interval from now on, and moves the deadline of an ALIVE client. */
   void expect(int row, long intervalNanos) {
-    PhiModel.changeInterval(records.page(row), records.at(row), intervalNanos, clock.nowNanos());
+    PhiModel.changeInterval(storage.page(row), storage.at(row), intervalNanos, clock.nowNanos());
     if (verdict(row) == Verdict.ALIVE) {
       arm(row);
     }
@@ -133,7 +133,7 @@ final class ClientJudge {
   }
 
   Verdict verdict(int row) {
-    return RowFlags.verdict(records.flags(row));
+    return RowFlags.verdict(storage.flags(row));
   }
 
   int count(Verdict verdict) {
@@ -142,7 +142,7 @@ final class ClientJudge {
 
   /** Records a failed check. Its agent has found this node, so a restart explains nothing more. */
   void onFailedCheck(int row, FailedCheck check, boolean isNew) {
-    probes.put(row, check, isNew || probes.neverAnswered(row));
+    agentChecks.put(row, check, isNew || agentChecks.neverAnswered(row));
     SilenceState silenceState = clients.silenceStateIfAny(row);
     if (silenceState != null && deadlines.isReturning(row) && !verdict(row).isOver()) {
       if (deadlines.blindTime(row).has(BlindCause.RESTART)) {
@@ -170,7 +170,7 @@ final class ClientJudge {
     if (verdict.isOver()) {
       return;
     } else if (verdict != Verdict.UNKNOWN
-        || RowFlags.evidence(records.flags(row)) == Evidence.TAKEOVER) {
+        || RowFlags.evidence(storage.flags(row)) == Evidence.TAKEOVER) {
       change(row, Verdict.UNKNOWN, Evidence.SILENCE, explainProbed(row, probe));
     } else {
       arm(row);
@@ -226,7 +226,7 @@ final class ClientJudge {
     boolean before = verdict(row).isOver();
 
     count(row, -1);
-    records.flags(row, RowFlags.with(records.flags(row), verdict, evidence));
+    storage.flags(row, RowFlags.with(storage.flags(row), verdict, evidence));
     count(row, 1);
     if (verdict != Verdict.SUSPECT && verdict != Verdict.DEAD) {
       rareFlags.suspectAtCeiling.clear(row);
@@ -250,7 +250,7 @@ final class ClientJudge {
 
   /** A row is about to be freed. */
   void freed(int row) {
-    probes.remove(row);
+    agentChecks.remove(row);
     checks.remove(row);
     count(row, -1);
     rareFlags.freed(row);
@@ -312,7 +312,7 @@ final class ClientJudge {
   /** Whether the client is registered, but has given no sign of life yet. */
   boolean isUnproven(int row) {
     return verdict(row) != Verdict.ALIVE
-        && RowFlags.evidence(records.flags(row)) == Evidence.REGISTERED;
+        && RowFlags.evidence(storage.flags(row)) == Evidence.REGISTERED;
   }
 
   /** Gives a row its previous verdict after a takeover. */
@@ -338,7 +338,7 @@ final class ClientJudge {
       return;
     }
     rareFlags.postponed(row, null);
-    records.deadline(row, fromNanos + options.deadRetentionNanos());
+    storage.deadline(row, fromNanos + options.deadRetentionNanos());
     wheel.schedule(row);
   }
 
@@ -413,7 +413,7 @@ final class ClientJudge {
   }
 
   boolean isReported(int row) {
-    return RowFlags.evidence(records.flags(row)) == Evidence.REPORTED;
+    return RowFlags.evidence(storage.flags(row)) == Evidence.REPORTED;
   }
 
   private String partitionReason(int row) {
@@ -470,7 +470,7 @@ final class ClientJudge {
           .set(row, isAtCeiling);
     }
     rareFlags.maybePartitioned.set(row, mayBePartitioned(row));
-    reason = probes.explain(row, reason) + ceilingReason(row, to) + blindReason(row);
+    reason = agentChecks.explain(row, reason) + ceilingReason(row, to) + blindReason(row);
     traces.onWorseVerdict(row);
     Evidence evidence = isClosed ? Evidence.CONNECTION_CLOSED : Evidence.SILENCE;
     change(row, to, evidence, reason + partitionReason(row));
@@ -531,7 +531,7 @@ final class ClientJudge {
       boolean isLong = nowNanos - probe.blindSinceNanos >= BlindPeriods.ALERT_AFTER_NANOS;
       cause = isLong ? BlindCause.NOT_PROBED : null;
     } else if (lookNanos - nowNanos <= 0) {
-      long againNanos = Math.max(POSTPONED_NANOS, records.size() * POSTPONED_NANOS_PER_CLIENT);
+      long againNanos = Math.max(POSTPONED_NANOS, storage.size() * POSTPONED_NANOS_PER_CLIENT);
       lookNanos = Nanos.earlier(deadlines.dueNanos(row, next(verdict)), nowNanos + againNanos);
       cause = deadlines.isPostponedTooLong(row) ? mainCause(row) : null;
     } else if (verdict == Verdict.ALIVE && !isJob(row)) {
@@ -543,7 +543,7 @@ final class ClientJudge {
       overdue(cause).add(clients.id(row), nowNanos);
     }
     rareFlags.postponed(row, cause);
-    records.deadline(row, lookNanos);
+    storage.deadline(row, lookNanos);
     wheel.schedule(row);
   }
 
@@ -569,7 +569,7 @@ final class ClientJudge {
   void change(int row, Verdict to, Evidence evidence, String reason) {
     long nowNanos = clock.nowNanos();
     Verdict from = verdict(row);
-    Evidence before = RowFlags.evidence(records.flags(row));
+    Evidence before = RowFlags.evidence(storage.flags(row));
     boolean isNextIncarnation =
         from == to && (evidence == Evidence.REPORTED || to == Verdict.DEAD) && isJob(row);
     if (!mayChange(from, to)
@@ -619,7 +619,10 @@ final class ClientJudge {
     } else if (to == Verdict.UNKNOWN && !isJob(row) && !verdict(row).isOver()) {
       long knownNanos = knownUntilNanos(row, missedNanos);
       return new Onset(knownNanos, knownNanos);
-    } else if (to != Verdict.DEAD || isJob(row) || isUnproven(row) || probes.neverAnswered(row)) {
+    } else if (to != Verdict.DEAD
+        || isJob(row)
+        || isUnproven(row)
+        || agentChecks.neverAnswered(row)) {
       return new Onset(nowNanos, nowNanos);
     } else if (clients.is(row, RowFlags.CLOSED)) {
       missedNanos = Nanos.earlier(missedNanos, clients.silenceState(row).closedNanos);
@@ -685,15 +688,15 @@ final class ClientJudge {
     if (job != null) {
       return numbers(job, clients.profile(row).deadPhi());
     }
-    long[] page = records.page(row);
-    int at = records.at(row);
+    long[] page = storage.page(row);
+    int at = storage.at(row);
     long nowNanos = clock.nowNanos();
     long silence = nowNanos - clients.lastArrivalNanos(row);
     return new ClientReasonText.Numbers(
         Math.max(0, silence),
         Math.max(0, -silence),
         clients.intervalNanos(row),
-        RowFlags.origin(records.flags(row)),
+        RowFlags.origin(storage.flags(row)),
         (long) PhiModel.beatsMissed(page, at, nowNanos),
         PhiModel.lossRate(page, at),
         deadlines.phi(row, nowNanos),
@@ -726,9 +729,9 @@ final class ClientJudge {
 
   private String explainBeats(int row, ClientReasonText.Numbers numbers) {
     if (hasNeverCome(row)) {
-      return probes.explain(row, ClientReasonText.neverCame());
+      return agentChecks.explain(row, ClientReasonText.neverCame());
     }
-    int flags = records.flags(row);
+    int flags = storage.flags(row);
     String ofJob = jobReason(row, false);
     if (isJob(row) && verdict(row) == Verdict.UNKNOWN) {
       return "has not run yet" + (ofJob == null ? "" : "; " + ofJob) + blindReason(row);
@@ -739,21 +742,21 @@ final class ClientJudge {
       case UNKNOWN ->
           RowFlags.evidence(flags) == Evidence.BROKER_AWAY && blind.isBrokerAway()
               ? ClientReasonText.brokerAway()
-              : probes.explain(row, ClientReasonText.unheard(numbers)) + blindReason(row);
+              : agentChecks.explain(row, ClientReasonText.unheard(numbers)) + blindReason(row);
       case ALIVE ->
           numbers.quietNanos() > 0
               ? ClientReasonText.quiet(numbers)
-              : probes.explain(row, ClientReasonText.alive(numbers)) + blindReason(row);
+              : agentChecks.explain(row, ClientReasonText.alive(numbers)) + blindReason(row);
       case LEFT -> ClientReasonText.goodbye();
       case SUSPECT ->
-          probes.explain(row, sinceSuspected(row, numbers))
+          agentChecks.explain(row, sinceSuspected(row, numbers))
               + ceilingReason(row, Verdict.SUSPECT)
               + blindReason(row)
               + partitionReason(row);
       case DEAD ->
           isReported(row)
-              ? probes.explain(row, ClientReasonText.gone(""))
-              : probes.explain(row, sinceSuspected(row, numbers))
+              ? agentChecks.explain(row, ClientReasonText.gone(""))
+              : agentChecks.explain(row, sinceSuspected(row, numbers))
                   + ceilingReason(row, Verdict.DEAD)
                   + partitionReason(row);
     };
@@ -780,7 +783,7 @@ final class ClientJudge {
   }
 
   private String sinceSuspected(int row, ClientReasonText.Numbers numbers) {
-    return RowFlags.evidence(records.flags(row)) == Evidence.CONNECTION_CLOSED
+    return RowFlags.evidence(storage.flags(row)) == Evidence.CONNECTION_CLOSED
         ? ClientReasonText.closedSince(numbers)
         : silence(row, numbers);
   }

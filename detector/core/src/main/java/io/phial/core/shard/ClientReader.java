@@ -13,26 +13,26 @@ import java.util.List;
 final class ClientReader {
   private final ShardClock clock;
   private final ClientTable clients;
-  private final RowStorage records;
+  private final RowStorage storage;
   private final ClientJudge judge;
   private final IntervalAdjuster pacing;
 
   ClientReader(ShardClock clock, ClientTable clients, ClientJudge judge, IntervalAdjuster pacing) {
     this.clock = clock;
     this.clients = clients;
-    this.records = clients.records();
+    this.storage = clients.storage();
     this.judge = judge;
     this.pacing = pacing;
   }
 
   double phi(int row, long nowNanos) {
-    records.check(row);
+    storage.check(row);
     clock.input(nowNanos);
     return judge.deadlines().phi(row, nowNanos);
   }
 
   ClientSnapshot snapshot(int row, long nowNanos) {
-    records.check(row);
+    storage.check(row);
     clock.input(nowNanos);
     Deadlines deadlines = judge.deadlines();
     ClientReasonText.Numbers numbers = judge.numbers(row);
@@ -50,7 +50,7 @@ final class ClientReader {
         verdict,
         numbers.phi(),
         numbers.silenceNanos(),
-        records.beats(row),
+        storage.beats(row),
         numbers.lossRate(),
         verdict == Verdict.SUSPECT || verdict.isOver() ? Math.min(suspectIn, -1) : suspectIn,
         verdict.isOver() ? Math.min(deadIn, -1) : deadIn,
@@ -63,12 +63,12 @@ final class ClientReader {
   }
 
   ClientRecord record(int row, String home, long nowNanos, long nowEpochMillis) {
-    records.check(row);
+    storage.check(row);
     clock.input(nowNanos);
-    long[] page = records.page(row);
-    int at = records.at(row);
+    long[] page = storage.page(row);
+    int at = storage.at(row);
     boolean declared = clients.is(row, RowFlags.DECLARED);
-    boolean known = declared || RowFlags.cadence(records.flags(row)) >= IntervalLearner.KNOWN;
+    boolean known = declared || RowFlags.cadence(storage.flags(row)) >= IntervalLearner.KNOWN;
     Job job = clients.jobs().of(row);
     long quiet = clients.lastReportNanos(row) - nowNanos;
     long silence = Math.max(0, -quiet);
@@ -90,12 +90,12 @@ final class ClientReader {
         judge.hasNeverCome(row) ? 0 : nowEpochMillis - silence / 1_000_000,
         known ? PhiModel.exported(page, at) : new byte[0],
         quiet > 0 ? nowEpochMillis + quiet / 1_000_000 : 0,
-        records.sequence(row),
+        storage.sequence(row),
         null,
         0,
         isAwaited ? (silence - deadlines.blindNanosUntil(row, nowNanos)) / 1_000_000 : 0,
         isAwaited && deadlines.isExcused(row),
-        !judge.verdict(row).isOver() && judge.probes().neverAnswered(row),
+        !judge.verdict(row).isOver() && judge.agentChecks().neverAnswered(row),
         job != null && job.isRunning()
             ? nowEpochMillis - (nowNanos - job.startedNanos()) / 1_000_000
             : 0,
@@ -108,7 +108,7 @@ final class ClientReader {
 
   /** Implements {@link Shard#isPastDeadline}. */
   boolean isPastDeadline(int row, long nowNanos) {
-    records.check(row);
+    storage.check(row);
     Job job = clients.jobs().of(row);
     return (job == null || job.hasDeadline())
         && nowNanos - judge.deadlines().deadlineNanos(row, Verdict.DEAD) > 0;

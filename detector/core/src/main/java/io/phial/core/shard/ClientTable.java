@@ -31,7 +31,7 @@ final class ClientTable implements CheckedClients {
 
   private final NodeClientLimit capacity;
   private final Profiles profiles;
-  private final RowStorage records;
+  private final RowStorage storage;
   private final ColdFieldArena ids = new ColdFieldArena();
   private final JobTable jobs = new JobTable();
   private final TraceTable traces = new TraceTable();
@@ -77,7 +77,7 @@ final class ClientTable implements CheckedClients {
     this.profiles = profiles;
     this.capacity = capacity;
 
-    this.records = new RowStorage(capacity.rowsMax(clientsMax));
+    this.storage = new RowStorage(capacity.rowsMax(clientsMax));
     this.seed = RowIndex.mix(seed);
     this.byId = new RowIndex(new ById());
     this.bySession = new RowIndex(new BySession());
@@ -86,12 +86,12 @@ final class ClientTable implements CheckedClients {
   private final class ById implements RowIndex.Keys {
     @Override
     public boolean isKey(int row, int hash, String key) {
-      return ids.isId(records.idReference(row), key);
+      return ids.isId(storage.idReference(row), key);
     }
 
     @Override
     public int hashOf(int row) {
-      return ids.hash(records.idReference(row), seed);
+      return ids.hash(storage.idReference(row), seed);
     }
   }
 
@@ -103,7 +103,7 @@ final class ClientTable implements CheckedClients {
 
     @Override
     public int hashOf(int row) {
-      return RowIndex.mix(records.session(row));
+      return RowIndex.mix(storage.session(row));
     }
   }
 
@@ -151,7 +151,7 @@ final class ClientTable implements CheckedClients {
 
   @Override
   public Verdict verdict(int row) {
-    return RowFlags.verdict(records.flags(row));
+    return RowFlags.verdict(storage.flags(row));
   }
 
   @Override
@@ -165,13 +165,13 @@ final class ClientTable implements CheckedClients {
   }
 
   Profile profile(int row) {
-    return profiles.of(RowFlags.profile(records.flags(row)));
+    return profiles.of(RowFlags.profile(storage.flags(row)));
   }
 
   /** Returns the time of a service's last beat, or the end of the silence that it announced. */
   @Override
   public long lastArrivalNanos(int row) {
-    return PhiModel.lastArrivalNanos(records.page(row), records.at(row));
+    return PhiModel.lastArrivalNanos(storage.page(row), storage.at(row));
   }
 
   /** As {@link #lastArrivalNanos}, or the time from which a job's schedule counts. */
@@ -193,7 +193,7 @@ final class ClientTable implements CheckedClients {
   public long intervalNanos(int row) {
     Job job = jobs.of(row);
     return job == null
-        ? PhiModel.intervalNanos(records.page(row), records.at(row))
+        ? PhiModel.intervalNanos(storage.page(row), storage.at(row))
         : job.intervalNanos();
   }
 
@@ -233,8 +233,8 @@ final class ClientTable implements CheckedClients {
     overruledNanos.set(row, declaredNanos == 0 ? null : declaredNanos);
   }
 
-  RowStorage records() {
-    return records;
+  RowStorage storage() {
+    return storage;
   }
 
   private int hash(String id) {
@@ -260,8 +260,8 @@ final class ClientTable implements CheckedClients {
     for (int i = 0; i < count; i++) {
       rows[i] = bySession.likely(RowIndex.mix(sessions[i]));
     }
-    // Confirming a match reads the record, so prefetch the records too.
-    records.touch(rows, count);
+    // Confirming a match reads the row, so prefetch the rows too.
+    storage.touch(rows, count);
     for (int i = 0; i < count; i++) {
       rows[i] = rowOfSession(sessions[i]);
     }
@@ -272,11 +272,11 @@ final class ClientTable implements CheckedClients {
     if (!capacity.take()) {
       return NONE;
     }
-    int row = records.allocate();
+    int row = storage.allocate();
     if (row == NONE) {
       capacity.giveBack();
     } else {
-      records.identity(row, 0, ids.add(spec.id(), spec.incarnation()));
+      storage.identity(row, 0, ids.add(spec.id(), spec.incarnation()));
       byId.add(hash(spec.id()), row);
       capacity.onAdded(row, spec.id());
 
@@ -287,7 +287,7 @@ final class ClientTable implements CheckedClients {
 
   /** Updates a row from a new spec with the same id. */
   void declare(int row, ClientSpec spec) {
-    int flags = RowFlags.withProfile(records.flags(row), profiles.number(spec.profile()));
+    int flags = RowFlags.withProfile(storage.flags(row), profiles.number(spec.profile()));
     flags = RowFlags.set(flags, RowFlags.TCP, spec.transport() == Transport.TCP);
     flags = RowFlags.set(flags, RowFlags.ANONYMOUS, spec.anonymous());
     flags = RowFlags.set(flags, RowFlags.DECLARED, spec.intervalNanos() > 0 && !spec.isJob());
@@ -297,8 +297,8 @@ final class ClientTable implements CheckedClients {
     machines.set(row, spec.machine().isEmpty() ? null : spec.machine().intern());
     zones.set(row, spec.zone().isEmpty() ? null : spec.zone().intern());
     addresses.set(row, spec.address().isEmpty() ? null : spec.address());
-    records.flags(row, flags);
-    int reference = records.idReference(row);
+    storage.flags(row, flags);
+    int reference = storage.idReference(row);
     ids.incarnation(reference, spec.incarnation());
 
     ids.preferences(reference, spec.preferences());
@@ -308,21 +308,21 @@ final class ClientTable implements CheckedClients {
 
   /** Assigns a session and resets the sequence number. Any other row with that session loses it. */
   void changeSession(int row, int session) {
-    int before = records.session(row);
+    int before = storage.session(row);
     if (before == session) {
       return;
     }
     set(row, RowFlags.SEQUENCED, false);
-    records.sequence(row, BeatHandler.UNKNOWN);
+    storage.sequence(row, BeatHandler.UNKNOWN);
     if (before != 0) {
       bySession.remove(RowIndex.mix(before), row);
     }
     int other = rowOfSession(session);
     if (other != NONE) {
       bySession.remove(RowIndex.mix(session), other);
-      records.identity(other, 0, records.idReference(other));
+      storage.identity(other, 0, storage.idReference(other));
     }
-    records.identity(row, session, records.idReference(row));
+    storage.identity(row, session, storage.idReference(row));
     if (session != 0) {
       bySession.add(RowIndex.mix(session), row);
     }
@@ -330,12 +330,12 @@ final class ClientTable implements CheckedClients {
 
   /** True once the client has used its session, here or at an earlier owner. */
   boolean isSessionUsed(int row) {
-    return is(row, RowFlags.SEQUENCED) || records.sequence(row) != BeatHandler.UNKNOWN;
+    return is(row, RowFlags.SEQUENCED) || storage.sequence(row) != BeatHandler.UNKNOWN;
   }
 
   /** True if this node has itself seen the last sequence number of the client's session. */
   boolean hasSeenSequence(int row) {
-    return is(row, RowFlags.SEQUENCED) && records.sequence(row) != BeatHandler.UNKNOWN;
+    return is(row, RowFlags.SEQUENCED) && storage.sequence(row) != BeatHandler.UNKNOWN;
   }
 
   /** Removes a client. Remove it from the timing wheel and the {@link DeadRowQueue} first. */
@@ -345,25 +345,25 @@ final class ClientTable implements CheckedClients {
     optionalValues.forEach(values -> values.set(row, null));
     jobs.remove(row);
     traces.remove(row);
-    int reference = records.idReference(row);
+    int reference = storage.idReference(row);
     byId.remove(ids.hash(reference, seed), row);
 
     ids.release(reference);
-    records.release(row);
+    storage.release(row);
     capacity.giveBack();
   }
 
   /** Moves a client to a lower page. Does not update the timing wheel or the dead row queue. */
   private int move(int from) {
-    int to = records.allocate();
-    records.copy(from, to);
+    int to = storage.allocate();
+    storage.copy(from, to);
     optionalValues.forEach(values -> values.moved(from, to));
     jobs.moved(from, to);
     traces.moved(from, to);
 
     capacity.onMoved(from, to);
-    byId.moved(ids.hash(records.idReference(from), seed), from, to);
-    int session = records.session(from);
+    byId.moved(ids.hash(storage.idReference(from), seed), from, to);
+    int session = storage.session(from);
     if (session != 0) {
       bySession.moved(RowIndex.mix(session), from, to);
     }
@@ -382,19 +382,19 @@ final class ClientTable implements CheckedClients {
    */
   void compact(Moved moved) {
     ids.compact(COMPACT_BUDGET, idMoved);
-    if (records.rowsHeld() <= 2L * (records.size() + RowStorage.PAGE_ROWS)) {
+    if (storage.rowsHeld() <= 2L * (storage.size() + RowStorage.PAGE_ROWS)) {
       return;
     }
-    records.releaseSpare();
-    int highest = records.highestPage();
+    storage.releaseSpare();
+    int highest = storage.highestPage();
     int first = highest << RowStorage.PAGE_BITS;
     int left = COMPACT_BUDGET;
-    for (int n = 0; n < RowStorage.PAGE_ROWS && left > 0 && records.inUse(highest) > 0; n++) {
+    for (int n = 0; n < RowStorage.PAGE_ROWS && left > 0 && storage.inUse(highest) > 0; n++) {
       compacted = compacted + 1 & RowStorage.PAGE_ROWS - 1;
       int row = first + compacted;
-      if (records.isInUse(row)) {
+      if (storage.isInUse(row)) {
         moved.onMoved(row, move(row));
-        records.release(row);
+        storage.release(row);
         left--;
       }
     }
@@ -402,58 +402,58 @@ final class ClientTable implements CheckedClients {
 
   private void idMoved(String id, int from, int to) {
     int row = byId.find(hash(id), id);
-    records.identity(row, records.session(row), to);
+    storage.identity(row, storage.session(row), to);
   }
 
-  /** Returns the bytes allocated for records and ids. */
+  /** Returns the bytes allocated for rows and ids. */
   long bytesHeld() {
-    return records.rowsHeld() * 64 + ids.bytesHeld();
+    return storage.rowsHeld() * 64 + ids.bytesHeld();
   }
 
   @Override
   public String id(int row) {
-    return ids.id(records.idReference(row));
+    return ids.id(storage.idReference(row));
   }
 
   boolean idStartsWith(int row, byte[] start) {
-    return ids.startsWith(records.idReference(row), start);
+    return ids.startsWith(storage.idReference(row), start);
   }
 
   boolean idContains(int row, byte[] part) {
-    return ids.contains(records.idReference(row), part);
+    return ids.contains(storage.idReference(row), part);
   }
 
   boolean hasTicket(int row, int session, long ticket, SessionMasterSecret secret) {
-    return ids.hasTicket(records.idReference(row), session, ticket, secret);
+    return ids.hasTicket(storage.idReference(row), session, ticket, secret);
   }
 
   @Override
   public long incarnation(int row) {
-    return ids.incarnation(records.idReference(row));
+    return ids.incarnation(storage.idReference(row));
   }
 
   IntervalPreferences preferences(int row) {
-    return ids.preferences(records.idReference(row));
+    return ids.preferences(storage.idReference(row));
   }
 
   boolean isViaBroker(int row) {
-    return ids.isViaBroker(records.idReference(row));
+    return ids.isViaBroker(storage.idReference(row));
   }
 
   int candidateInterval(int row) {
-    return ids.gap(records.idReference(row));
+    return ids.gap(storage.idReference(row));
   }
 
   void candidateInterval(int row, int gap) {
-    ids.gap(records.idReference(row), gap);
+    ids.gap(storage.idReference(row), gap);
   }
 
   boolean is(int row, int flag) {
-    return (records.flags(row) & flag) != 0;
+    return (storage.flags(row) & flag) != 0;
   }
 
   void set(int row, int flag, boolean value) {
-    records.flags(row, RowFlags.set(records.flags(row), flag, value));
+    storage.flags(row, RowFlags.set(storage.flags(row), flag, value));
   }
 
   /** What the client declared, with the given interval. */
@@ -461,20 +461,20 @@ final class ClientTable implements CheckedClients {
 
     return new ClientSpec(
         id(row),
-        records.session(row),
+        storage.session(row),
         incarnation(row),
         is(row, RowFlags.TCP) ? Transport.TCP : Transport.UDP,
         intervalNanos,
         is(row, RowFlags.ANONYMOUS),
-        profiles.name(RowFlags.profile(records.flags(row))),
+        profiles.name(RowFlags.profile(storage.flags(row))),
         Objects.requireNonNullElse(zones.get(row), ""),
         machine(row),
         Objects.requireNonNullElse(addresses.get(row), ""),
         preferences(row),
-        watch(row));
+        type(row));
   }
 
-  private ClientType watch(int row) {
+  private ClientType type(int row) {
     Job job = jobs.of(row);
     if (job != null) {
       return job.declaration();

@@ -24,13 +24,13 @@ public final class ClientTraces {
 
   private final ShardClock clock;
   private final ClientTable clients;
-  private final RowStorage records;
+  private final RowStorage storage;
   private final Deadlines deadlines;
 
   ClientTraces(ShardClock clock, ClientTable clients, Deadlines deadlines) {
     this.clock = clock;
     this.clients = clients;
-    this.records = clients.records();
+    this.storage = clients.storage();
     this.deadlines = deadlines;
   }
 
@@ -46,7 +46,7 @@ public final class ClientTraces {
 
   /** Returns a client's trace up to now, and starts recording it if necessary. */
   public ClientTrace read(int row, long nowNanos) {
-    records.check(row);
+    storage.check(row);
     clock.input(nowNanos);
     TraceBuffer copy =
         clients.traces().request(row, ClientIds.tenant(clients.id(row)), nowNanos).copy();

@@ -110,15 +110,15 @@ final class Deadlines {
   long phiNanos(int row, Verdict verdict) {
     Profile profile = clients.profile(row);
     double threshold = verdict == Verdict.DEAD ? profile.deadPhi() : profile.suspectPhi();
-    RowStorage records = clients.records();
-    return PhiModel.deadlineNanos(records.page(row), records.at(row), threshold, isConnected(row))
+    RowStorage storage = clients.storage();
+    return PhiModel.deadlineNanos(storage.page(row), storage.at(row), threshold, isConnected(row))
         - clients.lastArrivalNanos(row);
   }
 
   /** An assumed interval may be far too short, so its client keeps the allowance for loss. */
   private boolean isConnected(int row) {
     return clients.is(row, RowFlags.TCP)
-        && RowFlags.origin(clients.records().flags(row)) != ClientReasonText.Origin.ASSUMED;
+        && RowFlags.origin(clients.storage().flags(row)) != ClientReasonText.Origin.ASSUMED;
   }
 
   /** Returns the longest silence that phi may allow. */
@@ -133,7 +133,7 @@ final class Deadlines {
 
   /** Whether a device behind the broker has neither a declared nor a learned interval yet. */
   private boolean mayBeDaily(int row) {
-    return RowFlags.origin(clients.records().flags(row)) == ClientReasonText.Origin.ASSUMED
+    return RowFlags.origin(clients.storage().flags(row)) == ClientReasonText.Origin.ASSUMED
         && clients.isViaBroker(row)
         && clients.timeoutGraceNanos(row) == 0;
   }
@@ -227,7 +227,7 @@ final class Deadlines {
     if (clients.is(row, RowFlags.TCP)) {
       return Scope.CONNECTIONS;
     }
-    return clients.records().session(row) != 0 ? Scope.DATAGRAMS : Scope.OTHER_INPUTS;
+    return clients.storage().session(row) != 0 ? Scope.DATAGRAMS : Scope.OTHER_INPUTS;
   }
 
   private boolean isDisconnected(int row) {
@@ -356,7 +356,7 @@ final class Deadlines {
     }
     long dueNanos = clients.lastArrivalNanos(row) + clients.intervalNanos(row);
     long countedNanos = atNanos;
-    if (atNanos - dueNanos > 0 && !RowFlags.verdict(clients.records().flags(row)).isOver()) {
+    if (atNanos - dueNanos > 0 && !RowFlags.verdict(clients.storage().flags(row)).isOver()) {
       BlindTime blind = blindTime(row).withoutMassFailures();
       countedNanos -= blind.nanosBetween(dueNanos, atNanos) + blind.excusedNanos();
     }
@@ -364,6 +364,6 @@ final class Deadlines {
     return graceNanos > 0
         ? deadPhi * Math.max(0, countedNanos - dueNanos) / graceNanos
         : PhiModel.phi(
-            clients.records().page(row), clients.records().at(row), countedNanos, isConnected(row));
+            clients.storage().page(row), clients.storage().at(row), countedNanos, isConnected(row));
   }
 }

@@ -35,7 +35,7 @@ public final class IntervalAdjuster {
   private static final long UNIT_NANOS = 100_000L;
 
   private final ClientTable clients;
-  private final RowStorage records;
+  private final RowStorage storage;
   private final ClientJudge judge;
   private int loadSteps;
   private int stepsBefore;
@@ -46,7 +46,7 @@ public final class IntervalAdjuster {
 
   IntervalAdjuster(ClientTable clients, ClientJudge judge) {
     this.clients = clients;
-    this.records = clients.records();
+    this.storage = clients.storage();
     this.judge = judge;
   }
 
@@ -110,13 +110,13 @@ public final class IntervalAdjuster {
   /** Cancels a pending interval change because the client registered again. */
   void agreed(int row) {
     if (clients.is(row, RowFlags.DECLARED)) {
-      records.flags(row, RowFlags.withCadence(records.flags(row), 0));
+      storage.flags(row, RowFlags.withCadence(storage.flags(row), 0));
     }
   }
 
   /** Returns whether the client has yet to adopt a requested interval. */
   public boolean hasPendingInterval(int row) {
-    return clients.is(row, RowFlags.DECLARED) && RowFlags.cadence(records.flags(row)) > 0;
+    return clients.is(row, RowFlags.DECLARED) && RowFlags.cadence(storage.flags(row)) > 0;
   }
 
   /**
@@ -125,8 +125,8 @@ public final class IntervalAdjuster {
    * @return milliseconds, rounded to an {@link IntervalCode} value, or 0 for no change
    */
   public int toTellMillis(int row) {
-    int flags = records.flags(row);
-    boolean due = (records.beats(row) & ASK_MASK) == 0;
+    int flags = storage.flags(row);
+    boolean due = (storage.beats(row) & ASK_MASK) == 0;
     if (RowFlags.profile(flags) == 0 || !RowFlags.isPaced(flags)) {
       return 0;
     }
@@ -146,8 +146,8 @@ public final class IntervalAdjuster {
     if (!preferences.follows() || !preferences.chosen()) {
       return false;
     }
-    long[] page = records.page(row);
-    int at = records.at(row);
+    long[] page = storage.page(row);
+    int at = storage.at(row);
 
     double lossRate = PhiModel.lossRate(page, at);
     Profile profile = clients.profile(row);
@@ -160,7 +160,7 @@ public final class IntervalAdjuster {
     long told = IntervalCode.decode(code) * MILLI;
     long inForce = PhiModel.intervalNanos(page, at);
     note(inForce);
-    if (RowFlags.cadence(records.flags(row)) > 0 && told == toldNanos(row)) {
+    if (RowFlags.cadence(storage.flags(row)) > 0 && told == toldNanos(row)) {
       return true;
     }
     double ratio = told / (double) inForce;
@@ -169,7 +169,7 @@ public final class IntervalAdjuster {
     }
     changes++;
     clients.candidateInterval(row, (int) (told / UNIT_NANOS));
-    records.flags(row, RowFlags.withCadence(records.flags(row), TOLD));
+    storage.flags(row, RowFlags.withCadence(storage.flags(row), TOLD));
     judge.expect(row, Math.max(told, inForce));
     return true;
   }
@@ -189,9 +189,9 @@ public final class IntervalAdjuster {
     double pace = gapNanos / (double) Math.max(1, beats);
     boolean follows =
         told < inForce ? pace * pace <= (double) told * inForce : pace >= FOLLOWED_SHARE * told;
-    int count = follows ? RowFlags.cadence(records.flags(row)) + 1 : TOLD;
+    int count = follows ? RowFlags.cadence(storage.flags(row)) + 1 : TOLD;
     boolean done = count > FOLLOWED;
-    records.flags(row, RowFlags.withCadence(records.flags(row), done ? 0 : count));
+    storage.flags(row, RowFlags.withCadence(storage.flags(row), done ? 0 : count));
     judge.expect(row, done ? told : inForce);
   }
 
@@ -202,7 +202,7 @@ public final class IntervalAdjuster {
       return "it has no schedule";
     }
     if (!clients.is(row, RowFlags.DECLARED) && !clients.jobs().contains(row)) {
-      return RowFlags.cadence(records.flags(row)) >= IntervalLearner.KNOWN
+      return RowFlags.cadence(storage.flags(row)) >= IntervalLearner.KNOWN
           ? "learned from its beats"
           : "assumed until enough beats have arrived";
     }

@@ -95,7 +95,7 @@ public final class ProbeResultHandler {
     }
     marked.add(spec.id());
     mark(row, true);
-    boolean isUnproven = isNew || judge.probes().neverAnswered(row);
+    boolean isUnproven = isNew || judge.agentChecks().neverAnswered(row);
     boolean isMade = result.outcome() != ProbeResult.Outcome.NOT_MADE;
     if (isMade) {
       noteGap(row, result.outcome() != ProbeResult.Outcome.PASSED, beganNanos);
@@ -105,14 +105,14 @@ public final class ProbeResultHandler {
         beats.observe(row, false);
         beats.count(row);
       }
-      PhiModel.onQueued(clients.records().page(row), clients.records().at(row), nowNanos);
+      PhiModel.onQueued(clients.storage().page(row), clients.storage().at(row), nowNanos);
     }
     if (result.outcome() == ProbeResult.Outcome.PASSED) {
-      judge.probes().remove(row);
+      judge.agentChecks().remove(row);
       onPassed(row, isUnproven);
       return isChanged;
     } else if (isUnproven) {
-      judge.probes().put(row, AgentCheckFailures.RESTORED, true);
+      judge.agentChecks().put(row, AgentCheckFailures.RESTORED, true);
     }
     if (judge.verdict(row) == Verdict.LEFT) {
       judge.change(row, Verdict.UNKNOWN, Evidence.REGISTERED, "it is probed again");

@@ -28,7 +28,7 @@ final class RegistrationHandler {
   private final ShardOptions options;
   private final ShardClock clock;
   private final ClientTable clients;
-  private final RowStorage records;
+  private final RowStorage storage;
   private final ClientJudge judge;
   private final IntervalAdjuster pacing;
   private final BeatHandler beats;
@@ -43,7 +43,7 @@ final class RegistrationHandler {
     this.options = options;
     this.clock = clock;
     this.clients = clients;
-    this.records = clients.records();
+    this.storage = clients.storage();
     this.judge = judge;
     this.pacing = pacing;
     this.beats = beats;
@@ -83,7 +83,7 @@ final class RegistrationHandler {
   private boolean isPerhapsLate(int row, ClientSpec spec) {
     return judge.verdict(row) == Verdict.LEFT
         && spec.session() != 0
-        && spec.session() == records.session(row)
+        && spec.session() == storage.session(row)
         && spec.incarnation() != 0
         && spec.incarnation() <= clients.incarnation(row);
   }
@@ -91,7 +91,7 @@ final class RegistrationHandler {
   // Only a datagram for the current session can be a delayed copy. A client with a new session, a
   // connection or a request is alive. Its lower incarnation means that its clock went backwards.
   private boolean isOutdated(int row, ClientSpec spec) {
-    boolean sameSession = spec.session() != 0 && spec.session() == records.session(row);
+    boolean sameSession = spec.session() != 0 && spec.session() == storage.session(row);
     return sameSession && spec.incarnation() != 0 && spec.incarnation() < clients.incarnation(row);
   }
 
@@ -134,12 +134,12 @@ final class RegistrationHandler {
       start(row, spec);
       long waitNanos =
           Math.min(check.waitMillis() * 1_000_000L, clients.profile(row).silenceNanosMax());
-      PhiModel.shift(records.page(row), records.at(row), waitNanos);
+      PhiModel.shift(storage.page(row), storage.at(row), waitNanos);
       judge.arm(row);
     }
     judge.onFailedCheck(row, check, known == NONE || isNextIncarnation || judge.hasNeverCome(row));
     if (isNextIncarnation) {
-      judge.change(row, Verdict.UNKNOWN, Evidence.REGISTERED, judge.probes().explain(row, ""));
+      judge.change(row, Verdict.UNKNOWN, Evidence.REGISTERED, judge.agentChecks().explain(row, ""));
     }
     conclude(row, spec, check);
   }
@@ -246,14 +246,14 @@ final class RegistrationHandler {
             ? BrokerMessageHandler.ASSUMED_NANOS
             : options.learnIntervalNanosMax();
     long interval = declared ? spec.intervalNanos() : assumed;
-    PhiModel.start(records.page(row), records.at(row), interval, clock.nowNanos());
+    PhiModel.start(storage.page(row), storage.at(row), interval, clock.nowNanos());
     pacing.begins(row, interval);
-    records.flags(row, RowFlags.withCadence(records.flags(row), 0));
+    storage.flags(row, RowFlags.withCadence(storage.flags(row), 0));
     clients.candidateInterval(row, 0);
   }
 
   private void declareAgain(int row, ClientSpec spec) {
-    long intervalNanos = PhiModel.intervalNanos(records.page(row), records.at(row));
+    long intervalNanos = PhiModel.intervalNanos(storage.page(row), storage.at(row));
     boolean fresh =
         (spec.incarnation() != 0 && spec.incarnation() != clients.incarnation(row))
             || clients.is(row, RowFlags.TCP) != (spec.transport() == Transport.TCP);
@@ -267,7 +267,7 @@ final class RegistrationHandler {
       start(row, spec);
     } else {
       long interval = spec.intervalNanos() > 0 ? spec.intervalNanos() : intervalNanos;
-      PhiModel.changeInterval(records.page(row), records.at(row), interval, clock.nowNanos());
+      PhiModel.changeInterval(storage.page(row), storage.at(row), interval, clock.nowNanos());
       pacing.agreed(row);
     }
   }
@@ -294,11 +294,11 @@ final class RegistrationHandler {
       judge.checks().restore(row, record.checks(), record.isOver(), nowEpochMillis);
     }
     if (record.neverAnswered()) {
-      judge.probes().put(row, AgentCheckFailures.RESTORED, true);
+      judge.agentChecks().put(row, AgentCheckFailures.RESTORED, true);
     }
     // The record's number stops replays, but the client may have sent higher ones since. Without
     // a number, assume that it has used its session.
-    records.sequence(row, record.sequence());
+    storage.sequence(row, record.sequence());
     clients.set(row, RowFlags.SEQUENCED, record.sequence() == BeatHandler.UNKNOWN);
     restoreVerdict(row, record, nowEpochMillis);
     return row;
@@ -316,7 +316,7 @@ final class RegistrationHandler {
     long ageNanos = lastMillis == 0 ? 0 : ClientRecord.nanosSince(lastMillis, nowEpochMillis);
     // A wall clock that is behind the last owner's must not undo what that one has observed.
     long silenceNanos = quietNanos > 0 ? -quietNanos : Math.max(observedNanos, ageNanos);
-    PhiModel.shift(records.page(row), records.at(row), -silenceNanos);
+    PhiModel.shift(storage.page(row), storage.at(row), -silenceNanos);
     clients.set(row, RowFlags.UNHEARD, quietNanos == 0 || record.verdict() != Verdict.ALIVE);
     if (record.isOver()) {
       return;
@@ -361,8 +361,8 @@ final class RegistrationHandler {
   }
 
   private void restoreEstimate(int row, ClientRecord record) {
-    long[] page = records.page(row);
-    int at = records.at(row);
+    long[] page = storage.page(row);
+    int at = storage.at(row);
 
     if (PhiModel.restore(page, at, record.estimator(), clock.nowNanos())) {
       long declaredNanos = record.spec().intervalNanos();
@@ -371,7 +371,7 @@ final class RegistrationHandler {
       } else if (clients.is(row, RowFlags.DECLARED)) {
         PhiModel.changeInterval(page, at, declaredNanos, clock.nowNanos());
       } else {
-        records.flags(row, RowFlags.withCadence(records.flags(row), IntervalLearner.KNOWN));
+        storage.flags(row, RowFlags.withCadence(storage.flags(row), IntervalLearner.KNOWN));
       }
     }
   }

@@ -97,6 +97,6 @@ public final class ServiceStateVersions {
   }
 
   private Verdict verdict(int row) {
-    return RowFlags.verdict(clients.records().flags(row));
+    return RowFlags.verdict(clients.storage().flags(row));
   }
 }

@@ -40,8 +40,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the clients of one event loop and is the only writer of their records. Not thread-safe. A
- * beat allocates nothing and takes constant time. The same holds for each due row in a tick.
+ * Holds the clients of one event loop and is the only writer of their rows. Not thread-safe. A beat
+ * allocates nothing and takes constant time. The same holds for each due row in a tick.
  *
  * <p>Pass the same monotonic clock to every method. If a tick is overdue by more than {@link
  * ShardOptions#stallNanos}, the shard has stalled, and that time is blind. It then suspends
@@ -72,7 +72,7 @@ public final class Shard {
   private final BlindPeriods blind;
   private final ShardClock clock;
   private final ClientTable clients;
-  private final RowStorage records;
+  private final RowStorage storage;
   private final TimingWheel wheel;
   private final ClientJudge judge;
   private final IntervalAdjuster pacing;
@@ -98,8 +98,8 @@ public final class Shard {
     this.clock = new ShardClock(options.tickNanos(), options.stallNanos(), blind, nowNanos);
     int seed = (int) (nowNanos ^ nowNanos >>> 32);
     this.clients = new ClientTable(options.clientsMax(), capacity, options.allProfiles(), seed);
-    this.records = clients.records();
-    this.wheel = new TimingWheel(records, options.tickNanos(), nowNanos);
+    this.storage = clients.storage();
+    this.wheel = new TimingWheel(storage, options.tickNanos(), nowNanos);
     this.judge = new ClientJudge(options, sink, clients, wheel, blind, clock);
     this.pacing = new IntervalAdjuster(clients, judge);
     this.beats = new BeatHandler(clock, clients, judge, pacing);
@@ -166,7 +166,7 @@ public final class Shard {
 
   /** Records the results of a service's own checks, of which the latest was at an instant. */
   public void onChecks(int row, CheckResults results, long atNanos, long nowNanos) {
-    records.check(row);
+    storage.check(row);
     clock.input(nowNanos);
     judge.checks().put(row, results, atNanos);
   }
@@ -203,7 +203,7 @@ public final class Shard {
    * new schedule makes a run overdue.
    */
   public void reschedule(int row, Schedule schedule, long nowNanos) {
-    records.check(row);
+    storage.check(row);
     clock.input(nowNanos);
     registrations.reschedule(row, schedule);
   }
@@ -240,7 +240,7 @@ public final class Shard {
 
   /** Returns whether all checks of a client have failed since it was registered or restarted. */
   public boolean hasNeverAnswered(int row) {
-    return judge.probes().neverAnswered(row);
+    return judge.agentChecks().neverAnswered(row);
   }
 
   /** The row of an id, or {@link #NONE}. */
@@ -264,13 +264,13 @@ public final class Shard {
 
   /** Returns whether the client has used its session, so its sequence numbers cannot restart. */
   public boolean isSessionUsed(int row) {
-    records.check(row);
+    storage.check(row);
     return clients.isSessionUsed(row);
   }
 
   /** Assigns a new session and resets the sequence number. Does not count as a beat. */
   public void session(int row, int session) {
-    records.check(row);
+    storage.check(row);
     clients.changeSession(row, session);
   }
 
@@ -322,8 +322,8 @@ public final class Shard {
   }
 
   /**
-   * Batch version of {@link #onBeat}. Prefetches all records first, because cache misses are most
-   * of the cost of a beat.
+   * Batch version of {@link #onBeat}. Prefetches all rows first, because cache misses are most of
+   * the cost of a beat.
    *
    * @param sequences the sequence numbers, as for {@link #onBeat}
    * @param count number of beats; at most the length of either array
@@ -343,7 +343,7 @@ public final class Shard {
    * @throws IllegalArgumentException when the interval is out of bounds; nothing changed
    */
   public boolean onInterval(int row, int sequence, long intervalNanos, long nowNanos) {
-    records.check(row);
+    storage.check(row);
     if (intervalNanos == 0) {
       throw new IllegalArgumentException("intervalNanos must be above 0, was 0");
     }
@@ -361,14 +361,14 @@ public final class Shard {
    * @return false if the announcement was ignored
    */
   public boolean onQuiet(int row, int sequence, long untilNanos, long nowNanos) {
-    records.check(row);
+    storage.check(row);
     clock.input(nowNanos);
     return beats.onAnnounced(row, sequence, 0, untilNanos - nowNanos);
   }
 
   /** Returns whether the last that was heard of a client is the announcement of a silence. */
   public boolean isQuiet(int row) {
-    records.check(row);
+    storage.check(row);
     SilenceState silenceState = clients.silenceStateIfAny(row);
     return silenceState != null && silenceState.isQuiet;
   }
@@ -379,14 +379,14 @@ public final class Shard {
    * ShardOptions#reconnectGraceNanos}.
    */
   public void onClosed(int row, long nowNanos) {
-    records.check(row);
+    storage.check(row);
     clock.input(nowNanos);
     judge.closed(row);
   }
 
   /** Says that some node still has a connection of the client, so only its silence counts. */
   public void onStillConnected(int row, long nowNanos) {
-    records.check(row);
+    storage.check(row);
     clock.input(nowNanos);
     if (clients.is(row, RowFlags.CLOSED) && !judge.verdict(row).isOver()) {
       clients.set(row, RowFlags.CLOSED, false);
@@ -397,7 +397,7 @@ public final class Shard {
 
   /** Returns whether {@link #onStillConnected} has withdrawn a close since the last beat. */
   public boolean isStillConnected(int row) {
-    records.check(row);
+    storage.check(row);
     SilenceState silenceState = clients.silenceStateIfAny(row);
     return silenceState != null && silenceState.isStillConnected;
   }
@@ -409,7 +409,7 @@ public final class Shard {
    *     ignored as a replay
    */
   public void onGoodbye(int row, int sequence, long nowNanos) {
-    records.check(row);
+    storage.check(row);
     if (beats.acceptGoodbye(row, sequence)) {
       onGoodbye(row, nowNanos);
     }
@@ -422,7 +422,7 @@ public final class Shard {
 
   /** Handles a goodbye with the client's own reason, which may be empty. */
   public void onGoodbye(int row, String how, long nowNanos) {
-    records.check(row);
+    storage.check(row);
     clock.input(nowNanos);
     if (judge.verdict(row) != Verdict.LEFT) {
       judge.change(
@@ -432,7 +432,7 @@ public final class Shard {
 
   /** Handles a failure. A sequence number that is not newer than the last beat is a replay. */
   public void onGone(int row, int sequence, String how, long nowNanos) {
-    records.check(row);
+    storage.check(row);
     if (beats.acceptGoodbye(row, sequence)) {
       onGone(row, how, nowNanos);
     }
@@ -445,7 +445,7 @@ public final class Shard {
    * @param how human-readable detail; may be empty
    */
   public void onGone(int row, String how, long nowNanos) {
-    records.check(row);
+    storage.check(row);
     clock.input(nowNanos);
     Verdict verdict = judge.verdict(row);
     if (verdict == Verdict.DEAD) {
@@ -463,7 +463,7 @@ public final class Shard {
 
   /** Removes a client without a verdict, for example because it or its slot moved. */
   public void drop(int row) {
-    records.check(row);
+    storage.check(row);
     judge.freed(row);
     clients.remove(row);
   }
@@ -475,7 +475,7 @@ public final class Shard {
 
   /** Attaches an object to a client until it is dropped, or removes it. */
   public void attach(int row, @Nullable Object value) {
-    records.check(row);
+    storage.check(row);
     clients.attach(row, value);
   }
 
@@ -484,7 +484,7 @@ public final class Shard {
    * takeover, an ALIVE client is UNKNOWN until it beats.
    */
   public void onAccessNodeLost(int row, String node, long nowNanos) {
-    records.check(row);
+    storage.check(row);
     clock.input(nowNanos);
     judge.accessNodeLost(row, node);
   }
@@ -562,7 +562,7 @@ public final class Shard {
    * counts from when its access node read it.
    */
   public long silenceNanos(int row, long nowNanos) {
-    records.check(row);
+    storage.check(row);
     Job job = clients.jobs().of(row);
     long nanos =
         job == null ? nowNanos - clients.lastArrivalNanos(row) : job.silenceNanos(nowNanos);
@@ -730,8 +730,8 @@ public final class Shard {
 
   /** Visits every row in use; the visitor may drop the row it is given. */
   public void forEachRow(IntConsumer visitor) {
-    for (int row = 0; row < records.rowsBound(); row++) {
-      if (records.isInUse(row)) {
+    for (int row = 0; row < storage.rowsBound(); row++) {
+      if (storage.isInUse(row)) {
         visitor.accept(row);
       }
     }
@@ -747,10 +747,10 @@ public final class Shard {
    * @return the next bound; 0 when the scan is complete
    */
   public int forEachRowBelow(int bound, int rows, IntConsumer visitor) {
-    int from = Math.min(bound, records.rowsBound());
+    int from = Math.min(bound, storage.rowsBound());
     int until = Math.max(0, from - rows);
     for (int row = from - 1; row >= until; row--) {
-      if (records.isInUse(row)) {
+      if (storage.isInUse(row)) {
         visitor.accept(row);
       }
     }
@@ -759,7 +759,7 @@ public final class Shard {
 
   /** Returns the number of clients. */
   public int size() {
-    return records.size();
+    return storage.size();
   }
 
   /** Returns the number of clients with this verdict. */
@@ -769,14 +769,14 @@ public final class Shard {
 
   /** What a client declared, without the cost of a snapshot. */
   public ClientSpec spec(int row) {
-    records.check(row);
+    storage.check(row);
     return clients.spec(row, clients.intervalNanos(row));
   }
 
   /** Returns whether an observed interval has replaced the client's declared one. */
   public boolean isIntervalOverridden(int row) {
-    records.check(row);
-    return PhiModel.isIntervalOverridden(records.page(row), records.at(row));
+    storage.check(row);
+    return PhiModel.isIntervalOverridden(storage.page(row), storage.at(row));
   }
 
   /** Returns the interval that a client has declared if it is judged by a longer one, or else 0. */
@@ -786,7 +786,7 @@ public final class Shard {
 
   /** The id of a client, without the cost of a snapshot. */
   public String id(int row) {
-    records.check(row);
+    storage.check(row);
     return clients.id(row);
   }
 
@@ -797,19 +797,19 @@ public final class Shard {
 
   /** Returns whether a client's id starts with these UTF-8 bytes. Does not allocate. */
   public boolean idStartsWith(int row, byte[] start) {
-    records.check(row);
+    storage.check(row);
     return clients.idStartsWith(row, start);
   }
 
   /** Returns whether an id contains some UTF-8, in which the letters A to Z are in lower case. */
   public boolean idContains(int row, byte[] part) {
-    records.check(row);
+    storage.check(row);
     return clients.idContains(row, part);
   }
 
   /** The verdict of a client, without the cost of a snapshot. */
   public Verdict verdict(int row) {
-    records.check(row);
+    storage.check(row);
     return judge.verdict(row);
   }
 
@@ -819,7 +819,7 @@ public final class Shard {
    * client are partial.
    */
   public boolean mayBePartitioned(int row) {
-    records.check(row);
+    storage.check(row);
     return judge.mayBePartitioned(row);
   }
 

@@ -4,7 +4,7 @@ import java.util.Arrays;
 
 /**
  * A doubly linked list of DEAD and LEFT rows, oldest first, for eviction when the table is full.
- * Links are stored outside the records and allocated only for pages with such rows. All operations
+ * Links are stored outside the rows and allocated only for pages with such rows. All operations
  * take constant time, though {@link #add} may allocate one page of links.
  */
 public final class DeadRowQueue {
@@ -53,7 +53,7 @@ public final class DeadRowQueue {
     }
   }
 
-  /** Replaces a moved record's row and keeps its position in the list. */
+  /** Replaces a moved client's row and keeps its position in the list. */
   public void moved(int from, int to) {
     int before = previous(from);
     int after = next(from);

@@ -8,7 +8,7 @@ import java.util.Arrays;
  * linear probing. Full segments split and nearly empty ones merge, so an operation moves at most a
  * few hundred entries. Removal shifts entries back instead of leaving tombstones.
  *
- * <p>A slot is an int with the row (26 bits) and 6 more hash bits, so probing rarely reads a record
+ * <p>A slot is an int with the row (26 bits) and 6 more hash bits, so probing rarely reads a row
  * that does not match. The index uses 5 to 11 bytes per row.
  */
 public final class RowIndex {
@@ -79,8 +79,8 @@ public final class RowIndex {
   }
 
   /**
-   * Returns the first candidate row, or {@link RowStorage#NONE}, without reading a record. The
-   * result almost always matches {@link #find}.
+   * Returns the first candidate row, or {@link RowStorage#NONE}, without reading it. The result
+   * almost always matches {@link #find}.
    */
   public int likely(int hash) {
     int[] segment = directory[place(hash)];
@@ -194,7 +194,7 @@ public final class RowIndex {
     }
   }
 
-  /** A record moved to another row. */
+  /** A client moved to another row. */
   public void moved(int hash, int from, int to) {
     int[] segment = directory[place(hash)];
     segment[slotOf(segment, hash, from)] = entry(hash, to);

@@ -4,12 +4,12 @@ import io.phial.phi.model.PhiModel;
 import java.util.Arrays;
 
 /**
- * Stores 64-byte client records in pages of primitive arrays, so growth copies no records and the
- * garbage collector has nothing to trace. Allocation uses the lowest page with room, so the highest
- * pages empty first. Empty pages are freed immediately, except for one spare. Operations take
- * constant time, except that {@link #allocate} scans one bit per page and may zero one page.
+ * Stores a 64-byte row for each client in pages of primitive arrays, so growth copies no rows and
+ * the garbage collector has nothing to trace. Allocation uses the lowest page with room, so the
+ * highest pages empty first. Empty pages are freed immediately, except for one spare. Operations
+ * take constant time, except that {@link #allocate} scans one bit per page and may zero one page.
  *
- * <p>Longs of a record, sizes in bits: 0 to 3 arrival estimate; 4 deadline; 5 flags (20), sequence
+ * <p>Longs of a row, sizes in bits: 0 to 3 arrival estimate; 4 deadline; 5 flags (20), sequence
  * (16), beats (28); 6 session (32), id reference (32); 7 timing wheel links: next (32), previous
  * (32).
  */
@@ -19,7 +19,7 @@ public final class RowStorage {
 
   public static final int NONE = -1;
 
-  /** Word of a record that holds flags, sequence and beats. */
+  /** Word of a row that holds flags, sequence and beats. */
   public static final int COUNTERS = 5;
 
   /** Bits below the flags in {@link #COUNTERS}. */
@@ -190,7 +190,7 @@ public final class RowStorage {
     }
   }
 
-  /** Copies a record to a newly allocated row, except for its timing wheel links. */
+  /** Copies a row to a newly allocated one, except for its timing wheel links. */
   public void copy(int from, int to) {
     System.arraycopy(page(from), at(from), page(to), at(to), LINKS);
   }
@@ -205,8 +205,8 @@ public final class RowStorage {
   }
 
   /**
-   * Prefetches records with independent reads, so that the CPU overlaps the cache misses. Each
-   * record spans two cache lines.
+   * Prefetches rows with independent reads, so that the CPU overlaps the cache misses. Each row
+   * spans two cache lines.
    *
    * @return how many of the rows are in use
    */

@@ -4,8 +4,8 @@ import java.util.Arrays;
 
 /**
  * A hierarchical timing wheel (Varghese and Lauck 1987) with four levels of 512 slots, linked
- * through the records. Postponing a deadline needs no call: the row is rescheduled when its old
- * slot fires. Moving a deadline earlier requires {@link #schedule}.
+ * through the rows. Postponing a deadline needs no call: the row is rescheduled when its old slot
+ * fires. Moving a deadline earlier requires {@link #schedule}.
  *
  * <p>One slot spans 256 slots of the level below, so that level holds two spans. The next slot
  * cascades down gradually while the current one runs, and no tick has to move a whole slot.
@@ -89,7 +89,7 @@ public final class TimingWheel {
     table.links(row, RowStorage.NONE, RowStorage.NONE);
   }
 
-  /** Replaces a moved record's row and keeps its position in the wheel. */
+  /** Replaces a moved client's row and keeps its position in the wheel. */
   public void moved(int from, int to) {
     int next = table.next(from);
     int previous = table.previous(from);

@@ -49,13 +49,13 @@ class ClientTablePropertyTest {
   }
 
   private static void check(ClientTable table, Map<String, Integer> sessions) {
-    assertThat(table.records().size()).isEqualTo(sessions.size());
+    assertThat(table.storage().size()).isEqualTo(sessions.size());
     sessions.forEach(
         (id, session) -> {
           assertThat(table.machine(table.rowOf(id))).isEqualTo(machineOf(id));
           int row = table.rowOf(id);
           assertThat(table.id(row)).isEqualTo(id);
-          assertThat(table.records().session(row)).isEqualTo(session);
+          assertThat(table.storage().session(row)).isEqualTo(session);
           if (session != 0) {
             assertThat(table.rowOfSession(session)).isEqualTo(row);
           }
@@ -70,23 +70,23 @@ class ClientTablePropertyTest {
       @ForAll int reference,
       @ForAll int next,
       @ForAll int previous) {
-    RowStorage records = new RowStorage(10);
-    int row = records.allocate();
-    records.allocate();
-    records.page(row)[records.at(row) + RowStorage.COUNTERS]++;
-    records.flags(row, 0xC_C5A5);
-    records.sequence(row, sequence);
-    records.identity(row, session, reference);
-    records.links(row, next, previous);
-    records.deadline(row, deadline);
-    assertThat(records.flags(row)).isEqualTo(0xC_C5A5);
-    assertThat(records.sequence(row)).isEqualTo(sequence);
-    assertThat(records.beats(row)).isEqualTo(1);
-    assertThat(records.session(row)).isEqualTo(session);
-    assertThat(records.idReference(row)).isEqualTo(reference);
-    assertThat(records.next(row)).isEqualTo(next);
-    assertThat(records.previous(row)).isEqualTo(previous);
-    assertThat(records.deadline(row)).isEqualTo(deadline);
-    assertThat(records.session(row + 1)).isZero();
+    RowStorage storage = new RowStorage(10);
+    int row = storage.allocate();
+    storage.allocate();
+    storage.page(row)[storage.at(row) + RowStorage.COUNTERS]++;
+    storage.flags(row, 0xC_C5A5);
+    storage.sequence(row, sequence);
+    storage.identity(row, session, reference);
+    storage.links(row, next, previous);
+    storage.deadline(row, deadline);
+    assertThat(storage.flags(row)).isEqualTo(0xC_C5A5);
+    assertThat(storage.sequence(row)).isEqualTo(sequence);
+    assertThat(storage.beats(row)).isEqualTo(1);
+    assertThat(storage.session(row)).isEqualTo(session);
+    assertThat(storage.idReference(row)).isEqualTo(reference);
+    assertThat(storage.next(row)).isEqualTo(next);
+    assertThat(storage.previous(row)).isEqualTo(previous);
+    assertThat(storage.deadline(row)).isEqualTo(deadline);
+    assertThat(storage.session(row + 1)).isZero();
   }
 }

@@ -23,7 +23,7 @@ class ShrinkPropertyTest {
   private final ClientTable table =
       new ClientTable(CLIENTS, NodeClientLimit.OWN, ShardFixture.OPTIONS.allProfiles(), 7);
   private final DeadRowQueue retired = new DeadRowQueue();
-  private final TimingWheel wheel = new TimingWheel(table.records(), 10, 0);
+  private final TimingWheel wheel = new TimingWheel(table.storage(), 10, 0);
   private final Map<String, Integer> sessions = new HashMap<>();
   private final List<String> retiredIds = new ArrayList<>();
   private SplittableRandom random = new SplittableRandom(1);
@@ -33,7 +33,7 @@ class ShrinkPropertyTest {
     int row = table.add(ShardFixture.udp(id, n + 1));
     assertThat(row).isNotEqualTo(ClientTable.NONE);
     sessions.put(id, n + 1);
-    table.records().deadline(row, random.nextLong(1_000_000));
+    table.storage().deadline(row, random.nextLong(1_000_000));
     wheel.schedule(row);
     if (random.nextInt(3) == 0) {
       retired.add(row);
@@ -60,13 +60,13 @@ class ShrinkPropertyTest {
   }
 
   private void check() {
-    assertThat(table.records().size()).isEqualTo(sessions.size());
+    assertThat(table.storage().size()).isEqualTo(sessions.size());
     sessions.forEach(
         (id, session) -> {
           int row = table.rowOf(id);
           assertThat(row).isGreaterThanOrEqualTo(0).isEqualTo(table.rowOfSession(session));
           assertThat(table.id(row)).isEqualTo(id);
-          assertThat(table.records().session(row)).isEqualTo(session);
+          assertThat(table.storage().session(row)).isEqualTo(session);
           assertThat(table.incarnation(row)).isEqualTo(1);
         });
     assertThat(table.rowOf("nobody")).isEqualTo(ClientTable.NONE);
@@ -93,7 +93,7 @@ class ShrinkPropertyTest {
           now,
           Integer.MAX_VALUE,
           row -> {
-            long deadline = table.records().deadline(row);
+            long deadline = table.storage().deadline(row);
             assertThat(deadline).isBetween(tick - 10, tick);
             last[0] = deadline;
             fired[0]++;
@@ -140,7 +140,7 @@ class ShrinkPropertyTest {
     }
     List.copyOf(sessions.keySet()).forEach(this::remove);
     table.compact(this::moved);
-    assertThat(table.records().rowsHeld()).isEqualTo(RowStorage.PAGE_ROWS);
+    assertThat(table.storage().rowsHeld()).isEqualTo(RowStorage.PAGE_ROWS);
     assertThat(table.bytesHeld()).isLessThanOrEqualTo(64L * RowStorage.PAGE_ROWS + 65_536);
     add(5);
     check();
