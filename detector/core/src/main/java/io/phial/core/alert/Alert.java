@@ -20,9 +20,8 @@ import java.util.function.Predicate;
  * @param closedAtMillis 0 while the alert is open
  * @param members a few failing members, if it is about a group's minimum; the workloads and nodes
  *     on a dark machine; or the latest clients that blind time has left overdue
- * @param isWarning an alert of the kind PHIAL is a warning whatever this says. For others, true if
- *     it can wait, as while all groups concerned have their minimum. It may change while the alert
- *     is open
+ * @param isWarning true if it can wait, as while all groups concerned have their minimum. It may
+ *     change while the alert is open. An alert of the kind PHIAL is a warning whatever this says
  * @param ending how it has ended, or would end if nothing else went wrong
  */
 public record Alert(

@@ -125,7 +125,7 @@ public final class Placement {
       bounds[n] = 0;
       capacity += isSuccessor(n, giver, successors) ? nodes.get(n).capacity() : 0;
     }
-    check(capacity > 0, "heirs", "nodes of the view", successors);
+    check(capacity > 0, "successors", "nodes of the view", successors);
     for (int n = 0; n < bounds.length; n++) {
       if (isSuccessor(n, giver, successors)) {
         bounds[n] = bound(nodes.get(n), capacity);

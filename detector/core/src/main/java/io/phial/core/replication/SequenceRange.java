@@ -6,7 +6,7 @@ import static io.phial.common.Bounds.check;
 public record SequenceRange(long stream, long first, long last) {
   /** Throws {@link IllegalArgumentException} unless it names at least one row. */
   public SequenceRange {
-    check(first >= 1 && first <= last && last < 1L << 53, "span", "ascending from 1", first);
+    check(first >= 1 && first <= last && last < 1L << 53, "range", "ascending from 1", first);
   }
 
   /** Returns the range of one row. */

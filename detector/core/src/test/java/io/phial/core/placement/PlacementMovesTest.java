@@ -130,6 +130,6 @@ final class PlacementMovesTest {
     assertThatThrownBy(() -> Placement.giveUp(view, "n7", 0, Set.of("n1")))
         .hasMessage("node must be in the view and keep must be 0 to 4096, was n7 0");
     assertThatThrownBy(() -> Placement.giveUp(view, "n0", 0, Set.of("n0", "n7")))
-        .hasMessageStartingWith("heirs must be nodes of the view");
+        .hasMessageStartingWith("successors must be nodes of the view");
   }
 }

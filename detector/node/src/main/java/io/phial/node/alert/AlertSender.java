@@ -67,7 +67,7 @@ public final class AlertSender {
   private final Supplier<String> page;
   private final Counter accepted;
   private final Counter failed;
-  private final Map<String, NotificationScheduler> notifiers = new HashMap<>();
+  private final Map<String, NotificationScheduler> schedulers = new HashMap<>();
   private final Map<String, String> errors = new HashMap<>();
   private final Map<String, Future<?>> lastRequests = new HashMap<>();
   private final Map<String, Long> failedAtMillis = new HashMap<>();
@@ -120,7 +120,7 @@ public final class AlertSender {
   /** Returns what each receiver was told, by its name. */
   public synchronized Map<String, NotificationScheduler.State> state() {
     Map<String, NotificationScheduler.State> state = new HashMap<>();
-    notifiers.forEach((name, notifier) -> state.put(name, notifier.state()));
+    schedulers.forEach((name, scheduler) -> state.put(name, scheduler.state()));
     return state;
   }
 
@@ -148,7 +148,7 @@ public final class AlertSender {
 
   private void begin(AlertReceiver receiver, NotificationScheduler.State state) {
     boolean isMirror = receiver.format().isMirror;
-    notifiers.put(
+    schedulers.put(
         receiver.name(),
         new NotificationScheduler(isMirror, settings.remind().toMillis(), areTenantsApart, state));
   }
@@ -161,7 +161,7 @@ public final class AlertSender {
     watchdogFailures = next.watchdog() == null ? 0 : watchdogFailures;
     for (AlertReceiver gone : before) {
       if (!next.receivers().contains(gone)) {
-        notifiers.remove(gone.name());
+        schedulers.remove(gone.name());
         errors.remove(gone.name());
         failingSinceMillis.remove(gone.name());
         lastRequests.remove(gone.name());
@@ -196,8 +196,8 @@ public final class AlertSender {
    * Sets whether this node reaches no majority, and whether it still waits for one since its start.
    */
   synchronized void cutOff(boolean value, boolean isCatchingUp) {
-    notifiers.values().forEach(notifier -> notifier.cutOff(value));
-    notifiers.values().forEach(notifier -> notifier.catchingUp(isCatchingUp));
+    schedulers.values().forEach(scheduler -> scheduler.cutOff(value));
+    schedulers.values().forEach(scheduler -> scheduler.catchingUp(isCatchingUp));
   }
 
   /**
@@ -237,15 +237,15 @@ public final class AlertSender {
     this.nowMillis = nowMillis;
     isSending = true;
     for (AlertReceiver receiver : settings.receivers()) {
-      NotificationScheduler notifier = Objects.requireNonNull(notifiers.get(receiver.name()));
+      NotificationScheduler scheduler = Objects.requireNonNull(schedulers.get(receiver.name()));
       List<Alert> own =
           rows.stream()
               .filter(row -> row.alert().openedAtMillis() != 0)
               .flatMap(row -> shown(receiver, row))
               .toList();
-      List<NotificationScheduler.Notification> notices =
-          isHeld(receiver) ? List.of() : notifier.poll(own, isMuted, nowMillis);
-      if (!notices.isEmpty()) {
+      List<NotificationScheduler.Notification> notifications =
+          isHeld(receiver) ? List.of() : scheduler.poll(own, isMuted, nowMillis);
+      if (!notifications.isEmpty()) {
         Map<Long, SavedAlert> byEpisode = new HashMap<>();
         rows.forEach(row -> byEpisode.put(NotificationScheduler.episode(row.alert()), row));
         var messages =
@@ -260,10 +260,15 @@ public final class AlertSender {
                         nowMillis));
         lastRequests.put(
             receiver.name(),
-            send(receiver, messages.of(receiver.format(), notices, nowMillis))
+            send(receiver, messages.of(receiver.format(), notifications, nowMillis))
                 .andThen(
                     answer ->
-                        onAnswer(receiver.name(), notifier, notices, nowMillis, answer.result())));
+                        onAnswer(
+                            receiver.name(),
+                            scheduler,
+                            notifications,
+                            nowMillis,
+                            answer.result())));
       }
     }
     AlertReceiver watchdog = settings.watchdog();
@@ -271,7 +276,7 @@ public final class AlertSender {
     if (watchdog != null
         && canTell
         && Math.abs(nowMillis - watchdogCalledMillis) >= pauseMillis
-        && notifiers.values().stream().noneMatch(NotificationScheduler::isFailing)) {
+        && schedulers.values().stream().noneMatch(NotificationScheduler::isFailing)) {
       watchdogCalledMillis = nowMillis;
       send(watchdog, "{}").onSuccess(this::onWatchdogAnswer);
     }
@@ -298,7 +303,7 @@ public final class AlertSender {
             && ClientIds.hasPrefix(prefix, alert.subject());
     return !own.isEmpty()
             || mayBeUnnamed
-            || Objects.requireNonNull(notifiers.get(receiver.name())).knows(alert)
+            || Objects.requireNonNull(schedulers.get(receiver.name())).knows(alert)
         ? Stream.of(alert.partOf(own))
         : Stream.empty();
   }
@@ -323,26 +328,26 @@ public final class AlertSender {
 
   private synchronized void onAnswer(
       String name,
-      NotificationScheduler notifier,
-      List<NotificationScheduler.Notification> notices,
+      NotificationScheduler scheduler,
+      List<NotificationScheduler.Notification> notifications,
       long sentMillis,
       Answer answer) {
     failedAtMillis.compute(name, (same, before) -> answer.isOk() ? null : (Long) nowMillis);
     if (answer.isOk()) {
-      notices.stream()
+      notifications.stream()
           .filter(
               one ->
                   one.news() == NotificationScheduler.Update.OPENED
                       || one.news() == NotificationScheduler.Update.MISSED)
           .forEach(one -> onTold.accept(name, one.alert()));
-      notifier.onAccepted(nowMillis);
-      notices.forEach(one -> mentioned.put(List.of(name, one.alert().key()), sentMillis));
+      scheduler.onAccepted(nowMillis);
+      notifications.forEach(one -> mentioned.put(List.of(name, one.alert().key()), sentMillis));
       failingSinceMillis.remove(name);
       if (errors.remove(name) != null) {
         LOG.info("alert receiver recovered name={}", name);
       }
     } else {
-      notifier.onFailed(answer.retryAfterMillis(), nowMillis);
+      scheduler.onFailed(answer.retryAfterMillis(), nowMillis);
       if (errors.put(name, answer.text()) == null) {
         failingSinceMillis.put(name, sentMillis);
         LOG.warn("alert receiver failed name={}, retrying: {}", name, answer.text());
@@ -358,8 +363,8 @@ public final class AlertSender {
   /** Returns whether no receiver needs another notification of this closed alert. */
   public synchronized boolean isSettled(Alert alert) {
     for (AlertReceiver receiver : settings.receivers()) {
-      NotificationScheduler notifier = Objects.requireNonNull(notifiers.get(receiver.name()));
-      if ((covers(receiver, alert) || notifier.knows(alert)) && !notifier.isSettled(alert)) {
+      NotificationScheduler scheduler = Objects.requireNonNull(schedulers.get(receiver.name()));
+      if ((covers(receiver, alert) || scheduler.knows(alert)) && !scheduler.isSettled(alert)) {
         return false;
       }
     }
@@ -371,7 +376,7 @@ public final class AlertSender {
     List<NodeProblem> problems = new ArrayList<>();
     for (AlertReceiver receiver : settings.receivers()) {
       String name = receiver.name();
-      if (Objects.requireNonNull(notifiers.get(name)).isFailing()) {
+      if (Objects.requireNonNull(schedulers.get(name)).isFailing()) {
         String error = errors.getOrDefault(name, "it asked for a pause");
         problems.add(
             new NodeProblem(

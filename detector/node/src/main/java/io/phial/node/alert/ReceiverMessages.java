@@ -52,7 +52,7 @@ record ReceiverMessages(
   private static final int CHAT_BYTES_MAX = 3_400;
 
   private static final int DETAIL_LINES_MAX = 3;
-  private static final int DETAILED_NOTICES_MAX = 3;
+  private static final int DETAILED_NOTIFICATIONS_MAX = 3;
 
   /** Alertmanager ends an alert that is not repeated. This outlasts a restart of all nodes. */
   private static final long OPEN_MILLIS = 900_000;
@@ -107,20 +107,20 @@ record ReceiverMessages(
         TimeUnit.SECONDS.toNanos(Math.max(1, Math.round(millis / 1_000.0))));
   }
 
-  String of(Format format, List<Notification> notices, long nowMillis) {
+  String of(Format format, List<Notification> notifications, long nowMillis) {
     return switch (format) {
       case ALERTMANAGER ->
-          new JsonArray(notices.stream().flatMap(one -> mirrored(one, nowMillis)).toList())
+          new JsonArray(notifications.stream().flatMap(one -> mirrored(one, nowMillis)).toList())
               .encode();
-      case TEXT -> chat(notices, "", links(notices, (url, label) -> url, "\n"));
+      case TEXT -> chat(notifications, "", links(notifications, (url, label) -> url, "\n"));
       case SLACK ->
           new JsonObject()
               .put(
                   "text",
                   chat(
-                      notices,
+                      notifications,
                       "`",
-                      links(notices, (url, label) -> "<" + url + "|" + label + ">", " · ")))
+                      links(notifications, (url, label) -> "<" + url + "|" + label + ">", " · ")))
               .put("parse", "none")
               .put("unfurl_links", false)
               .encode();
@@ -129,11 +129,11 @@ record ReceiverMessages(
 
   /** A message about a few alerts links to each subject, and a longer one to the overview. */
   private String links(
-      List<Notification> notices, BinaryOperator<String> markup, String separator) {
-    if (notices.size() > DETAILED_NOTICES_MAX) {
+      List<Notification> notifications, BinaryOperator<String> markup, String separator) {
+    if (notifications.size() > DETAILED_NOTIFICATIONS_MAX) {
       return markup.apply(page + "/", "Open Phial");
     }
-    return notices.stream()
+    return notifications.stream()
         .map(Notification::alert)
         // A label with a client's own characters could look like another link.
         .map(
@@ -168,10 +168,10 @@ record ReceiverMessages(
   }
 
   /** Alertmanager knows an alert by its labels, so one with the earlier severity must end. */
-  private Stream<JsonObject> mirrored(Notification notice, long nowMillis) {
-    Alert alert = notice.alert();
-    JsonObject present = mirrored(notice.news(), alert, alert.isWarning(), nowMillis);
-    return notice.isRegraded()
+  private Stream<JsonObject> mirrored(Notification notification, long nowMillis) {
+    Alert alert = notification.alert();
+    JsonObject present = mirrored(notification.news(), alert, alert.isWarning(), nowMillis);
+    return notification.isRegraded()
         ? Stream.of(mirrored(Update.MUTED, alert, !alert.isWarning(), nowMillis), present)
         : Stream.of(present);
   }
@@ -240,7 +240,7 @@ record ReceiverMessages(
   /**
    * One piece of a notification's entry: 0 is its name, 1 its reason, and each further one a line.
    */
-  private record Piece(int notice, int number, String text) {}
+  private record Piece(int notification, int number, String text) {}
 
   /** The pieces of one tenant that are still to be placed. */
   private static final class Share {
@@ -254,20 +254,20 @@ record ReceiverMessages(
    * names of all its alerts first, then their reasons, and then the rest.
    */
   private String chat(List<Notification> unsorted, String quote, String links) {
-    List<Notification> notices =
+    List<Notification> notifications =
         unsorted.stream().sorted(Comparator.comparing(it -> it.news() == Update.REPEATED)).toList();
     PriorityQueue<Share> turns =
         new PriorityQueue<>(
             Comparator.<Share>comparingInt(it -> it.bytes)
-                .thenComparingInt(it -> it.pieces.get(it.next).notice));
-    turns.addAll(shares(notices, quote));
+                .thenComparingInt(it -> it.pieces.get(it.next).notification));
+    turns.addAll(shares(notifications, quote));
     SortedMap<Integer, String> entries = new TreeMap<>();
     int room = CHAT_BYTES_MAX - bytes(links);
     for (Share share = turns.poll(); share != null; share = turns.poll()) {
       Piece piece = share.pieces.get(share.next++);
       int bytes = bytes(piece.text) + (piece.number == 0 ? 1 : 0);
       if (bytes <= room) {
-        entries.merge(piece.notice, piece.text, String::concat);
+        entries.merge(piece.notification, piece.text, String::concat);
         room -= bytes;
         share.bytes += bytes;
         if (share.next < share.pieces.size()) {
@@ -275,22 +275,23 @@ record ReceiverMessages(
         }
       }
     }
-    int rest = notices.size() - entries.size();
+    int rest = notifications.size() - entries.size();
     return entries.values().stream().map(entry -> entry + "\n").collect(Collectors.joining())
         + (rest == 0 ? "" : "… and " + rest + " more\n")
         + links;
   }
 
-  private Collection<Share> shares(List<Notification> notices, String quote) {
+  private Collection<Share> shares(List<Notification> notifications, String quote) {
     Map<String, Share> byTenant = new HashMap<>();
-    for (int i = 0; i < notices.size(); i++) {
-      Notification notice = notices.get(i);
-      Alert alert = notice.alert();
+    for (int i = 0; i < notifications.size(); i++) {
+      Notification notification = notifications.get(i);
+      Alert alert = notification.alert();
       String tenant = alert.kind().isAboutPhial() ? "/" : ClientIds.tenant(alert.subject());
       List<Piece> own = byTenant.computeIfAbsent(tenant, first -> new Share()).pieces;
-      own.add(new Piece(i, 0, head(notice, quote)));
+      own.add(new Piece(i, 0, head(notification, quote)));
       String rest =
-          why(notice, quote, notices.size() <= DETAILED_NOTICES_MAX) + notes(notice, quote);
+          why(notification, quote, notifications.size() <= DETAILED_NOTIFICATIONS_MAX)
+              + notes(notification, quote);
       int number = 1;
       for (String line : rest.split("(?=\n)", -1)) {
         own.add(new Piece(i, number++, line));
@@ -302,9 +303,9 @@ record ReceiverMessages(
     return byTenant.values();
   }
 
-  private String notes(Notification notice, String quote) {
+  private String notes(Notification notification, String quote) {
     AlertAnnotations own =
-        notice.alert().isOpen() ? notes.apply(notice.alert()) : AlertAnnotations.NONE;
+        notification.alert().isOpen() ? notes.apply(notification.alert()) : AlertAnnotations.NONE;
     String runbook = quote.isEmpty() ? runbook(own) : "<" + runbook(own) + ">";
     return (own.description().isEmpty()
             ? ""
@@ -321,11 +322,11 @@ record ReceiverMessages(
     return own.runbook().replace("@", "%40").replace("(", "%28").replace(")", "%29");
   }
 
-  private String head(Notification notice, String quote) {
-    Alert alert = notice.alert();
+  private String head(Notification notification, String quote) {
+    Alert alert = notification.alert();
     String age = lengths.apply(alert);
     String words =
-        switch (notice.news()) {
+        switch (notification.news()) {
           case MISSED -> "OPENED AND " + closed(alert) + " within " + age;
           case EASED -> "NO LONGER CRITICAL after " + age;
           case REPEATED -> "STILL OPEN after " + age;
@@ -398,9 +399,9 @@ record ReceiverMessages(
     return names + (rest > 0 ? " and " + rest + " more" : "");
   }
 
-  private static String why(Notification notice, String quote, boolean hasRoom) {
-    Alert alert = notice.alert();
-    if (notice.news() == Update.CLOSED) {
+  private static String why(Notification notification, String quote, boolean hasRoom) {
+    Alert alert = notification.alert();
+    if (notification.news() == Update.CLOSED) {
       return alert.ending() == Ending.RECOVERED ? "" : ": " + ending(alert) + members(alert, quote);
     }
     StringBuilder text = new StringBuilder(": " + quoted(alert.reason(), quote, 300));

@@ -67,7 +67,7 @@ public final class GossipService implements MembershipSource {
   /**
    * Opens the gossip port.
    *
-   * @param lastIncarnation of this node's previous incarnation; 0 when unknown
+   * @param lastIncarnation of this node's previous process; 0 when unknown
    * @param keys null when gossip is not sealed
    */
   public Future<Void> open(

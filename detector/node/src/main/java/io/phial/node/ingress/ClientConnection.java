@@ -17,9 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A connection that represents one client, and reports its end exactly once. Whatever it writes
- * after a durable report waits until the durable report is confirmed. If it is not, that output is
- * discarded and {@link #onRefused} is called. So report first, and write the acknowledgement
- * afterwards.
+ * after a durable report waits until that is confirmed. If it is not, that output is discarded and
+ * {@link #onRefused} is called. So report first, and write the acknowledgement afterwards.
  */
 public abstract class ClientConnection extends NettyConnection
     implements ConnectionListener, ConnectionTimingWheel.Item {

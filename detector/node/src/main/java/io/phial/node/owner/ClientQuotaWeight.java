@@ -4,8 +4,8 @@ import io.netty.buffer.ByteBufUtil;
 import io.phial.core.spec.ClientSpec;
 
 /**
- * The weight of a client: how much of {@code clients.max} a client takes. Only its names count.
- * Verdicts and payloads have tables with their own bounds, and so have the facts about jobs.
+ * How much of {@code clients.max} a client takes. Only its names count. Verdicts and payloads have
+ * tables with their own bounds, and so have the facts about jobs.
  */
 final class ClientQuotaWeight {
   /** The size of an ordinary client, and the least of any. */

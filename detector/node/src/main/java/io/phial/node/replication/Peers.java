@@ -31,7 +31,7 @@ public interface Peers {
   }
 
   /**
-   * Answers a {@link InventoryRequest}.
+   * Answers an {@link InventoryRequest}.
    *
    * @param epochMillis the node's own wall clock
    * @param steadyMillis for how long that has run without a step

@@ -275,7 +275,7 @@ public final class ReplicatedStore {
       try {
         listener.accept(rows);
       } catch (RuntimeException e) {
-        LOG.error("a listener of the memory failed; the others go on", e);
+        LOG.error("a listener of the replicated store failed; the others go on", e);
       }
     }
   }

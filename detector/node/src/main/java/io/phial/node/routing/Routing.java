@@ -315,7 +315,7 @@ public final class Routing implements ReportSink {
                     NodeProblem.Cause.STATEMENT_LOST,
                     "in the last "
                         + PROBLEM_NANOS / MINUTE
-                        + " minutes, this node could not pass on a goodbye or another statement"));
+                        + " minutes, this node could not pass on a goodbye or another durable report"));
           }
         });
     return problems;

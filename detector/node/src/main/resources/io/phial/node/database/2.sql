@@ -1,4 +1,4 @@
--- SavedServices moves the rows of `clients` into `services`, in the same transaction.
+-- ServicesTable moves the rows of `clients` into `services`, in the same transaction.
 -- `clients` then stays empty, and `self.era` is no longer used.
 
 -- The winning state of every service in the cluster, and its last reported failure.
@@ -21,7 +21,7 @@ CREATE INDEX removed_services ON services (stream, number, born_ms) WHERE record
 -- The last beats of the services in the slots that this node has owned.
 CREATE TABLE timings (
   slot    INTEGER PRIMARY KEY,
-  timings BLOB NOT NULL          -- as the class Timing writes them
+  timings BLOB NOT NULL          -- as the class ServiceTiming writes them
 ) STRICT;
 
 -- How far the history of single tenants has been pruned, beyond what `pruned` says of all.

@@ -441,7 +441,7 @@ class TcpIngressTest {
 
   @ParameterizedTest
   @CsvSource({"a, HEARTBEAT quiet=1m, ACK", "a, BYE, OK", "a, GONE oom, OK"})
-  void shouldAcknowledgeAStatementOnlyOnceItIsConfirmed(
+  void shouldAcknowledgeADurableReportOnlyOnceItIsConfirmed(
       String declared, String durableReport, String ack) throws Exception {
     for (Reply reply : List.of(Reply.APPLIED, RecordingSink.NO_ROOM)) {
       sink.withholding = false;
@@ -487,7 +487,7 @@ class TcpIngressTest {
   }
 
   @Test
-  void shouldAcknowledgeAStatementAfterTheClientHasEndedItsInput() throws Exception {
+  void shouldAcknowledgeADurableReportAfterTheClientHasEndedItsInput() throws Exception {
     sink.withholding = true;
     Client sleeper = client();
     sleeper.send("HEARTBEAT a quiet=1m\n");
@@ -503,7 +503,7 @@ class TcpIngressTest {
   }
 
   @Test
-  void shouldBoundWhatWaitsBehindAStatement() throws Exception {
+  void shouldBoundWhatWaitsBehindADurableReport() throws Exception {
     sink.withholding = true;
     Client client = client();
     client.send("HEARTBEAT a quiet=1m\n".repeat(200));

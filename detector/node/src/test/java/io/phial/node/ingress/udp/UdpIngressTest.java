@@ -396,7 +396,7 @@ class UdpIngressTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"goodbye", "announcement"})
-  void shouldAcknowledgeAStatementOnlyOnceItIsConfirmed(String kind) throws Exception {
+  void shouldAcknowledgeADurableReportOnlyOnceItIsConfirmed(String kind) throws Exception {
 
     sink.withholding = true;
     for (int counter = 1; counter <= 4; counter++) {

@@ -289,7 +289,8 @@ class WebSocketIngressTest {
 
   @ParameterizedTest
   @CsvSource({"id=a, QUIET 1m, ACK", "id=a, BYE, 1000 bye", "id=a, , 1000 done"})
-  void shouldAcknowledgeAStatementOnlyOnceItIsConfirmed(String query, String message, String ack) {
+  void shouldAcknowledgeADurableReportOnlyOnceItIsConfirmed(
+      String query, String message, String ack) {
     for (Reply reply : List.of(Reply.APPLIED, RecordingSink.NO_ROOM)) {
       sink.withholding = false;
       Talk talk = connect(query);
