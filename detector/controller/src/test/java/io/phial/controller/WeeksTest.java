@@ -32,4 +32,10 @@ class WeeksTest {
     assertThat(findings).isEmpty();
     assertThat(counts).containsKeys("planned", "alerts", "critical");
   }
+
+  /** A rollout dips below the minimum three times before Kubernetes notices a lost machine. */
+  @Test
+  void shouldNotWarnOfRepeatedOutagesThatALostMachineExplains() throws IOException {
+    assertThat(new Week(6819).play()).isEmpty();
+  }
 }

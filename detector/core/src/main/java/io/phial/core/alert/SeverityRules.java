@@ -66,6 +66,8 @@ final class SeverityRules {
       entry.why =
           new Explanation(AlertTable.AGAIN + entry.why.reason().replace(AlertTable.AGAIN, ""));
     }
+    // Outages that a lost machine turns out to explain must not be told once it is back.
+    entry.isRepeated &= !entry.impact.isMachineLost();
     // An outage that may still become critical waits until its severity is clear.
     if (entry.isRepeated
         && entry.isPending()
