@@ -189,11 +189,6 @@ public final class NetLab implements AutoCloseable {
     return new Rule(to, List.of("-s", from.address()));
   }
 
-  /** Blocks a host's inbound traffic, except on loopback. */
-  public void deafen(Host host) throws IOException, InterruptedException {
-    new Rule(host, List.of("-i", "eth0")).add();
-  }
-
   /** Brings a host's link up or down. */
   public void plug(Host host, boolean in) throws IOException, InterruptedException {
     Tool.run("ip", "-n", hub(), "link", "set", "v" + host.number(), in ? "up" : "down");
