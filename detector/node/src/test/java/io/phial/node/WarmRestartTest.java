@@ -109,15 +109,11 @@ class WarmRestartTest {
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
   }
 
-  private static String example(String label, int number) {
-    return (label.equals("address") ? "host:" : "v") + number;
-  }
-
   private static void untilShown(PhialNode node, String id, String label, int number)
       throws Exception {
     until(
         id + " shows its " + label,
-        () -> json(node, "/v1/clients/" + id).path(label).asText().equals(example(label, number)));
+        () -> json(node, "/v1/clients/" + id).path(label).asText().equals("v" + number));
   }
 
   /** It takes the keys from the parser, so it covers a new label too. */
@@ -130,7 +126,7 @@ class WarmRestartTest {
     for (String label : labels) {
       for (int number = 1; number <= 2; number++) {
         for (String id : List.of("all", "only-" + label)) {
-          beat(first, id, label + "=" + example(label, number));
+          beat(first, id, label + "=v" + number + (label.equals("address") ? ":80" : ""));
           untilShown(first, id, label, number);
         }
       }
