@@ -66,6 +66,9 @@ final class KubernetesWatch {
   }
 
   static KubernetesClient connect(Config config) {
+    // With HTTP/1.1, a timeout closes the connection. One of HTTP/2 stays in use, although TCP may
+    // retransmit on it only two minutes after the network is back.
+    config.setHttp2Disable(true);
     return new KubernetesClientBuilder()
         .withConfig(config)
         .withKubernetesSerialization(new LenientSerialization())

@@ -2,6 +2,7 @@ package io.phial.controller;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -12,6 +13,8 @@ import io.fabric8.kubernetes.client.dsl.base.ResourceDefinitionContext;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 
 class KubernetesWatchTest {
@@ -46,6 +49,30 @@ class KubernetesWatchTest {
       String event = "{\"type\": \"ADDED\", \"object\": " + ODD + "}";
       assertThat(client.getKubernetesSerialization().unmarshal(event, WatchEvent.class).getType())
           .isEqualTo("ADDED");
+    } finally {
+      server.stop(0);
+    }
+  }
+
+  /** An HTTP/2 connection outlives its timeouts, and stays stuck after the network is back. */
+  @Test
+  void shouldNotOfferHttp2() throws IOException {
+    Set<String> headers = ConcurrentHashMap.newKeySet();
+    var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext(
+        "/",
+        exchange -> {
+          headers.addAll(exchange.getRequestHeaders().keySet());
+          exchange.close();
+        });
+    server.start();
+    Config config = Config.empty();
+    config.setMasterUrl("http://127.0.0.1:" + server.getAddress().getPort());
+    config.setRequestRetryBackoffLimit(0);
+    try (var client = KubernetesWatch.connect(config)) {
+      assertThatThrownBy(() -> new KubernetesWatch(client, false).read(0))
+          .hasMessageContaining("does not answer");
+      assertThat(headers).contains("Host").doesNotContain("Upgrade");
     } finally {
       server.stop(0);
     }
