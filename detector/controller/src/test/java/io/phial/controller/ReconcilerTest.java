@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
@@ -654,9 +655,14 @@ class ReconcilerTest implements PhialApi {
   void shouldTellOfASidecarThatCrashesLongAfterTheProgramDid() throws IOException {
     deployment(WATCH, 1);
     String end = "lastState: {terminated: {reason: OOMKilled, exitCode: 137, finishedAt: %s}}}]";
-    String status = READY + ", containerStatuses: [{name: app, " + end.formatted(now());
+    String status =
+        READY + ", containerStatuses: [{name: app, " + String.format(Locale.ROOT, end, now());
     nowMillis += 86_400_000;
-    pod("a", status + ", initContainerStatuses: [{name: proxy, " + end.formatted(now()));
+    pod(
+        "a",
+        status
+            + ", initContainerStatuses: [{name: proxy, "
+            + String.format(Locale.ROOT, end, now()));
     pass(2);
     assertThat(web()).containsEntry("fault", "OOMKilled: container proxy of pod a");
   }
@@ -676,7 +682,8 @@ class ReconcilerTest implements PhialApi {
 
   private void podWithSidecar(String name, String kind, String status) {
     String rest = "spec: {nodeName: m, initContainers: [{name: phial-agent}]}, status: {%s}";
-    pods.put(name, Pod.of(object(name, owner(kind, "web"), rest.formatted(status))));
+    pods.put(
+        name, Pod.of(object(name, owner(kind, "web"), String.format(Locale.ROOT, rest, status))));
   }
 
   private void others(String namespace, int count) {
