@@ -311,7 +311,7 @@ class StarterIT {
 
   private static String classPath(String boot) throws IOException {
     return dir
-        + ":target/classes:../client/target/classes:../protocol/target/classes:../phi/target/classes:"
+        + ":target/classes:../client/target/classes:../protocol/target/classes:../phi/target/classes:../common/target/classes:"
         + Files.readString(dir.resolve(boot));
   }
 
