@@ -31,7 +31,7 @@ final class AlertEntry {
   Ending ending = Ending.RECOVERED;
   boolean isWarning;
 
-  /** Null until the first client has joined. */
+  /** That of its clients, or the lost one that covers it while it is pending. Null at first. */
   @Nullable String machine;
 
   int count;

@@ -517,11 +517,6 @@ public final class AlertTable {
               && condition.pendingMillis > entry.pendingMillis;
       entry.pendingMillis = condition.pendingMillis;
       if (entry.isPending()) {
-        if (entry.impactBefore.isMachineLost && entry.impact.machine.isEmpty()) {
-          // What its machine no longer explains is a new cause.
-          entry.beganAtMillis = nowMillis;
-          entry.dueAtMillis = Long.MAX_VALUE;
-        }
         entry.beganAtMillis =
             orNow(entry.beganAtMillis, Math.max(1, nowMillis - condition.beganAgoMillis));
         entry.dueAtMillis =
@@ -599,7 +594,26 @@ public final class AlertTable {
       entry.namedAtMillis = named.contains(entry.subject) ? nowMillis : entry.namedAtMillis;
       entry.isExplained =
           machines.stream().anyMatch(one -> one.explains(entry)) || entry.isToldByGroup(nowMillis);
+      if (entry.isPending() && (entry.kind == Kind.GROUP || entry.kind == Kind.PHIAL)) {
+        restartWaitIfUncovered(entry, machines, nowMillis);
+      }
     }
+  }
+
+  /**
+   * What a lost machine no longer explains is a new cause, with a wait of its own. The machine is
+   * saved with the pending alert, since another node may take the next step.
+   */
+  private static void restartWaitIfUncovered(
+      AlertEntry entry, List<AlertEntry> machines, long nowMillis) {
+    if (entry.machine != null && !entry.machine.isEmpty() && entry.impact.machine.isEmpty()) {
+      entry.beganAtMillis = nowMillis;
+      entry.dueAtMillis = entry.isFound ? nowMillis + entry.pendingMillis : Long.MAX_VALUE;
+    }
+    boolean isCovered =
+        entry.impact.isMachineLost
+            || machines.stream().anyMatch(one -> !one.isPending() && one.explains(entry));
+    entry.machine = isCovered ? entry.impact.machine : "";
   }
 
   /**

@@ -57,7 +57,7 @@ class FromBeatToChatTest {
   private final HealthEvaluator health =
       new HealthEvaluator(shard, lastVerdicts::get, id -> new byte[0], dropped -> {});
   private final FailureScan scan = new FailureScan(shard, health, 1);
-  private final AlertTable table = new AlertTable(STEADY_SECONDS * 1_000L, false, List.of());
+  private AlertTable table = new AlertTable(STEADY_SECONDS * 1_000L, false, List.of());
   private final NotificationScheduler chat =
       new NotificationScheduler(false, 0, false, NotificationScheduler.State.EMPTY);
   private Coverage coverage = Coverage.WHOLE;
@@ -280,6 +280,34 @@ class FromBeatToChatTest {
     manage("not ready: pod b");
     pass(60);
     assertThat(news()).hasSize(4).endsWith("OPENED group:shop/web");
+  }
+
+  /** A pod's successor may be ready a moment before its sidecar is counted. */
+  @ParameterizedTest
+  @ValueSource(strings = {"the controller is late", "another node evaluates"})
+  void shouldNotCountTheTimeThatAMachineHasCoveredTowardsTheNextCause(String mishap) {
+    manage("", "shop/web/a@m");
+    var allReady = new HealthSurvey.Managed("c", "", 0, false, "", 1, 120_000);
+    managed.put("shop/web", allReady);
+    pass(30);
+    beating.clear();
+    machines =
+        List.of(
+            new AlertTable.Condition("dark", Alert.Kind.MACHINE, "_machines/m", 1, "is dark", 0));
+    if (mishap.equals("another node evaluates")) {
+      managed.put("shop/web", new HealthSurvey.Managed("c", "", 0, false, "m", 0, 120_000));
+      pass(350);
+      table = new AlertTable(STEADY_SECONDS * 1_000L, false, table.rows());
+      managed.put("shop/web", allReady);
+    } else {
+      pass(350);
+    }
+    shard.onGoodbye(shard.rowOf("shop/web/a@m"), "", nowNanos);
+    pass(100);
+    assertThat(news()).containsOnly("OPENED dark");
+    pass(40);
+    assertThat(news()).contains("OPENED group:shop/web");
+    assertThat(last().machine()).isEmpty();
   }
 
   @Test
