@@ -226,7 +226,7 @@ final class ServiceRules {
             .count();
     boolean isPlain = id.equals(services.get(0).name().id());
     if (!isPlain && working + coming < min) {
-      // The nodes take its sidecars for those of its namesake.
+      // The nodes may take its sidecars for those of its namesake.
       Optional<String> hung = deadFor(HUNG_MILLIS, own.stream(), nowMillis);
       fault = first(fault, hung.map(pod -> "failed checks: pod " + pod + " is DEAD").orElse(""));
       isDown |= hung.isPresent();

@@ -1,6 +1,5 @@
 package io.phial.controller;
 
-import io.phial.protocol.ClientIds;
 import io.phial.protocol.PodIds;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -71,7 +70,7 @@ sealed interface Workload {
 
     /** Returns its id for the case that a workload of another kind has the same name. */
     String idWithKind() {
-      return PodIds.shortened(id + "_" + kind.word.toLowerCase(Locale.ROOT), ClientIds.LENGTH_MAX);
+      return PodIds.withKind(id, kind.word.toLowerCase(Locale.ROOT));
     }
   }
 

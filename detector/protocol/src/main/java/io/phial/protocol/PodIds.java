@@ -5,6 +5,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * The ids of Kubernetes pods, {@code NAMESPACE/WORKLOAD/POD}. Agents and nodes must agree on them.
@@ -25,12 +26,43 @@ public final class PodIds {
 
   private static final int NAME_CHARS_MIN = 16;
   private static final int HASH_BYTES = 6;
+  private static final int GENERATED_CHARS_MAX = 63;
+  private static final String RANDOM = "-[b-df-hj-np-tv-xz24-9]{5}";
+  private static final Pattern OF_DAEMON_SET = Pattern.compile(RANDOM);
+  private static final Pattern OF_STATEFUL_SET = Pattern.compile("-\\d+");
+
+  /** A CronJob appends the minutes since 1970. The hash of a Deployment has no 2 or 3. */
+  private static final Pattern OF_CRON_JOB = Pattern.compile("-[23]\\d{7}" + RANDOM);
 
   private PodIds() {}
 
   /** Returns a workload's group, which leaves room for the name of any pod. */
   public static String group(String namespace, String workload) {
     return shortened(namespace + "/" + workload, ClientIds.LENGTH_MAX - 1 - NAME_CHARS_MIN);
+  }
+
+  /** Returns the id of a workload whose name another kind has taken. The kind is in lower case. */
+  public static String withKind(String group, String kind) {
+    return shortened(group + "_" + kind, ClientIds.LENGTH_MAX);
+  }
+
+  /**
+   * Returns the kind of workload that gives its pods such a name: {@code statefulset}, {@code
+   * daemonset}, {@code cronjob}, or else empty. A Job names its pods as a DaemonSet does.
+   */
+  public static String kindOf(String group, String pod) {
+    String workload = group.substring(group.indexOf('/') + 1);
+    // Kubernetes may have cut the hash out of a long name.
+    if (!pod.startsWith(workload) || pod.length() >= GENERATED_CHARS_MAX) {
+      return "";
+    }
+    String end = pod.substring(workload.length());
+    if (OF_DAEMON_SET.matcher(end).matches()) {
+      return "daemonset";
+    } else if (OF_STATEFUL_SET.matcher(end).matches()) {
+      return "statefulset";
+    }
+    return OF_CRON_JOB.matcher(end).matches() ? "cronjob" : "";
   }
 
   /** Returns the last part of a pod's id: its name, shortened if the id would be too long. */

@@ -1,7 +1,9 @@
 package io.phial.core.health;
 
 import io.phial.protocol.ClientIds;
+import io.phial.protocol.PodIds;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 
@@ -25,12 +27,27 @@ public record ExpectedSet(
     managed = Set.copyOf(managed);
   }
 
-  /** Returns the groups whose prefix covers an id. They may be nested. */
+  /**
+   * Returns the groups whose prefix covers an id. They may be nested. Sidecars of workloads with
+   * the same name share a prefix, so each pod gets the group of its own workload instead. A CronJob
+   * has no group.
+   */
   public List<String> groupsOf(String id) {
     List<String> found = new ArrayList<>();
     for (int end = 1; end <= id.length() && !groups.isEmpty(); end++) {
       if (ClientIds.isGroupEnd(id, end) && groups.contains(id.substring(0, end))) {
         found.add(id.substring(0, end));
+      }
+    }
+    int last = id.lastIndexOf('/');
+    String plain = PodIds.hasWorkload(id) ? id.substring(0, last) : "";
+    String kind = managed.contains(plain) ? PodIds.kindOf(plain, id.substring(last + 1)) : "";
+    if (!kind.isEmpty()) {
+      String own = PodIds.withKind(plain, kind);
+      if (managed.contains(own)) {
+        Collections.replaceAll(found, plain, own);
+      } else if (clients.contains(own)) {
+        found.remove(plain);
       }
     }
     return found;

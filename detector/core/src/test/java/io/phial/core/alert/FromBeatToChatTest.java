@@ -38,6 +38,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs a real shard, its scan, the survey, the alert table and a chat, in virtual time. */
@@ -223,6 +224,38 @@ class FromBeatToChatTest {
         .extracting(Alert::reason)
         .asString()
         .startsWith("not ready");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "web-0, statefulset, group:shop/web_statefulset",
+    "web-x7k2p, daemonset, group:shop/web_daemonset",
+    "web-24567, daemonset, group:shop/web_daemonset",
+    "web-29456789-x7k2p, cronjob, client:shop/web/web-29456789-x7k2p",
+    "web-5d8f7c9b64-x7k2p, daemonset, group:shop/web",
+    "web-59456789-x7k2p, cronjob, group:shop/web",
+    "web-0, daemonset, group:shop/web",
+    "alias-0, statefulset, group:shop/web"
+  })
+  void shouldBlameOnlyTheNamesakeThatOwnsASickPod(String pod, String namesake, String alert) {
+    String id = "shop/web/" + pod;
+    String other = "shop/web_" + namesake;
+    manage("", "shop/web/healthy", id);
+    if (namesake.equals("cronjob")) {
+      expectedClients.add(other);
+    } else {
+      // This member stands in for the controller's count.
+      start(other + "/healthy");
+      minimums.put(other, 1);
+      managed.put(other, new HealthSurvey.Managed("c", "", 0, false, "", -1, 120_000));
+    }
+    pass(30);
+    beating.remove(id);
+    pass(90);
+    assertThat(news()).as("while it is silent").containsExactly("OPENED " + alert);
+    hanging.add(id);
+    pass(300);
+    assertThat(news()).as("while its checks fail").containsExactly("OPENED " + alert);
   }
 
   @Test
