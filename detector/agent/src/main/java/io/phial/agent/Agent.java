@@ -10,6 +10,7 @@ import io.phial.client.access.DaemonThreads;
 import io.phial.client.watch.PhialWatcher;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.FailedCheck;
+import io.phial.protocol.ProtocolTimes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,8 +42,6 @@ final class Agent implements AutoCloseable {
    * learn from a bad minute to wait for half a minute.
    */
   private static final Duration MACHINE_GRACE = Duration.ofMillis(1_750);
-
-  private static final long OUTLIVED_NANOS = 3_000_000_000L;
 
   /** How long the next agent has to take over. A crash in between is reported up to this late. */
   private static final Duration NEXT_AGENT = Duration.ofSeconds(30);
@@ -291,7 +290,7 @@ final class Agent implements AutoCloseable {
 
   /**
    * Stops the agent. The program is often stopped at the same time, so keep watching for up to
-   * {@link #OUTLIVED_NANOS} to report its exit as LEFT.
+   * {@link ProtocolTimes#PROGRAM_EXIT_NANOS} to report its exit as LEFT.
    */
   @Override
   public void close() {
@@ -304,7 +303,7 @@ final class Agent implements AutoCloseable {
     failures.cancelStart(reporter.now(), System.nanoTime());
     reporter.ending();
     long begun = System.nanoTime();
-    while (reporter.isWatching() && System.nanoTime() - begun < OUTLIVED_NANOS) {
+    while (reporter.isWatching() && System.nanoTime() - begun < ProtocolTimes.PROGRAM_EXIT_NANOS) {
       LockSupport.parkNanos(GLANCE_MILLIS * 1_000_000);
     }
     // Stop the reporter first, because an interrupt would abandon a report that is under way.

@@ -26,6 +26,9 @@ public final class ProtocolTimes {
   /** How often an agent repeats a {@link FailedCheck} that has not changed. */
   public static final long FAILED_CHECK_REPEAT_NANOS = 10 * SECOND;
 
+  /** How long a stopping agent waits for its program to exit, before its last durable report. */
+  public static final long PROGRAM_EXIT_NANOS = 3 * SECOND;
+
   /** How long a program may take to start by default. It leaves a pod time to pull its image. */
   public static final long START_MILLIS = 2 * MINUTE / MILLI;
 

@@ -27,7 +27,7 @@ final class AgentCommand implements Callable<Integer> {
   private static final String JAR = "phial-agent.jar";
   private static final List<String> JVM =
       List.of("-XX:+UseSerialGC", "-Xmx24m", "-Xss256k", "-XX:TieredStopAtLevel=1");
-  private static final long STOP_SECONDS = 10;
+  private static final long STOP_SECONDS = 15;
 
   @Parameters(paramLabel = "OPTION", description = "The agent's options.")
   private List<String> arguments = new ArrayList<>();
