@@ -3,6 +3,7 @@ package io.phial.agent;
 import io.phial.client.access.AccessErrorText;
 import io.phial.client.access.NodeApi;
 import io.phial.client.access.NodeList;
+import io.phial.protocol.ProtocolTimes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -14,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Calls {@code /v1/ejections}, and stays with a node while it answers. Not thread-safe. */
 final class EjectionRequests implements EjectionLease.Nodes {
-  private static final int READ_MILLIS = 2_000;
   private static final Pattern GRANT = Pattern.compile("\"grantMs\":(\\d{1,5})\\b");
 
   private final AgentConfig config;
@@ -37,7 +37,8 @@ final class EjectionRequests implements EjectionLease.Nodes {
     }
     String id = URLEncoder.encode(config.id(), StandardCharsets.UTF_8);
     HttpURLConnection request =
-        node.request("/v1/ejections/" + id + "?state=" + state, READ_MILLIS);
+        node.request(
+            "/v1/ejections/" + id + "?state=" + state, ProtocolTimes.EJECTION_ANSWER_MILLIS);
     request.setRequestMethod("PUT");
     if (request.getResponseCode() != 200) {
       throw new IOException(AccessErrorText.describe(request));

@@ -48,6 +48,8 @@ class DurationOrderTest {
           Router.CONFIRMATION_NANOS < Report.AGE_NANOS_MAX
           ClusterQueries.PEER_TIMEOUT < NodeRequests.READ_MILLIS
           ClusterQueries.PEER_TIMEOUT < http.query-timeout
+          ClusterQueries.PEER_TIMEOUT < EjectionService.TIMEOUT
+          EjectionService.TIMEOUT < ProtocolTimes.EJECTION_ANSWER_MILLIS
           AdminWriter.BEGIN_NANOS_MAX < http.query-timeout
           http.query-timeout < ApiOptions.TIMEOUT
           ExpectationsApi.FIRST_CALL_SECONDS_MAX < ApiOptions.TIMEOUT

@@ -38,6 +38,12 @@ public final class ProtocolTimes {
    */
   public static final long CRASH_LOOP_RESET_NANOS = 10 * MINUTE;
 
+  /**
+   * How long an agent waits for the answer about an ejection. It is short, so that the agent can
+   * try other nodes before its grant expires.
+   */
+  public static final int EJECTION_ANSWER_MILLIS = 2_000;
+
   private ProtocolTimes() {}
 
   /**

@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
  */
 public final class EjectionService {
   private static final String OPERATION = "ejection";
-  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration TIMEOUT = Duration.ofMillis(1_500);
 
   /** Listing a group scans all clients, so its pods share a list for this long. */
   private static final long SHARED_NANOS = Nanos.SECOND;
