@@ -21,7 +21,7 @@ final class EjectionLease {
   /** Asks the nodes. Blocks. */
   interface Nodes {
     /** Returns for how many milliseconds the pod may stay out, given dead, failing or well. */
-    long ask(String state) throws IOException;
+    long ask(String state, boolean isEjected) throws IOException;
   }
 
   private static final String WELL = "well";
@@ -111,7 +111,7 @@ final class EjectionLease {
     String state = state();
     long askedNanos = clock.getAsLong();
     try {
-      return onAnswer(state, askedNanos + nodes.ask(state) * Nanos.MILLI, REFUSED, "");
+      return onAnswer(state, askedNanos + nodes.ask(state, isEjected()) * Nanos.MILLI, REFUSED, "");
     } catch (IOException | RuntimeException e) {
       return onAnswer(state, until(), UNANSWERED, String.valueOf(e.getMessage()));
     }

@@ -25,7 +25,7 @@ final class EjectionRequests implements EjectionLease.Nodes {
   }
 
   @Override
-  public long ask(String state) throws IOException {
+  public long ask(String state, boolean isEjected) throws IOException {
     NodeApi node = preferred;
     preferred = null;
     if (node == null) {
@@ -38,7 +38,8 @@ final class EjectionRequests implements EjectionLease.Nodes {
     String id = URLEncoder.encode(config.id(), StandardCharsets.UTF_8);
     HttpURLConnection request =
         node.request(
-            "/v1/ejections/" + id + "?state=" + state, ProtocolTimes.EJECTION_ANSWER_MILLIS);
+            "/v1/ejections/" + id + "?state=" + state + "&ejected=" + isEjected,
+            ProtocolTimes.EJECTION_ANSWER_MILLIS);
     request.setRequestMethod("PUT");
     if (request.getResponseCode() != 200) {
       throw new IOException(AccessErrorText.describe(request));

@@ -41,6 +41,16 @@ class EjectionLeaseTest implements EjectionLease.Nodes {
   }
 
   @Test
+  void shouldSayThatItIsEjectedOnlyWhileItsGrantLasts() {
+    check("xxxx");
+    ejection.ask();
+    ejection.ask();
+    nowNanos += 8 * SECOND;
+    ejection.ask();
+    assertThat(asked).containsExactly("dead", "dead and ejected", "dead");
+  }
+
+  @Test
   void shouldStayOutWhileItKeepsFailing() {
     check(".x".repeat(8));
     ejection.ask();
@@ -86,8 +96,8 @@ class EjectionLeaseTest implements EjectionLease.Nodes {
   }
 
   @Override
-  public long ask(String state) throws IOException {
-    asked.add(state);
+  public long ask(String state, boolean isEjected) throws IOException {
+    asked.add(isEjected ? state + " and ejected" : state);
     if (grantMillis < 0) {
       throw new IOException("no answer");
     }

@@ -365,7 +365,9 @@ class LivenessReporterTest {
     reporter.look();
     bothAlive(5);
     // The goodbye has restarted the initial delay.
-    var delayed = new EjectionLease(4, Duration.ofSeconds(5), state -> 0, task -> {}, () -> 0, log);
+    var delayed =
+        new EjectionLease(
+            4, Duration.ofSeconds(5), (state, isEjected) -> 0, task -> {}, () -> 0, log);
     var health = new HealthServer(reporter, delayed, () -> 0, 1);
     assertThat(health.ready(delayed).status()).isEqualTo(200);
     port.next = WatchResult.gone("exited");

@@ -84,8 +84,13 @@ public final class EjectionLimiter {
     return id.substring(0, id.lastIndexOf('/') + 1);
   }
 
-  /** Answers a pod, or returns nothing if only an incomplete list speaks against it. */
-  public Optional<Decision> ask(String id, State state, Group group, long nowNanos) {
+  /**
+   * Answers a pod, or returns nothing if only an incomplete list speaks against it.
+   *
+   * @param isEjected whether the pod says that it holds a grant, which may be another node's
+   */
+  public Optional<Decision> ask(
+      String id, State state, boolean isEjected, Group group, long nowNanos) {
     String tenant = ClientIds.tenant(id);
     Map<String, Sick> own = groups.computeIfAbsent(groupOf(id), first -> new HashMap<>());
     expire(own, nowNanos);
@@ -99,19 +104,29 @@ public final class EjectionLimiter {
     pods.add(tenant, 1);
     List<Sick> others = List.copyOf(own.values());
     Grant held = before == null ? null : before.grant;
-    Sick asker = new Sick(id, state, nowNanos, held);
-    String objection = objection(asker, others, group, nowNanos);
+    // A pod that another node has ejected is already missing from the ready ones.
+    Grant grant =
+        held != null
+            ? held
+            : new Grant(nowNanos, ready(others, group, nowNanos) - (isEjected ? 0 : 1));
+    Sick asker = new Sick(id, state, nowNanos, isEjected ? grant : held);
+    // Not every pod that is heard gets traffic: it may be unready, or belong to another workload of
+    // the same name.
+    long staying = held != null ? group.ready : grant.readyAfter;
+    String objection = objection(asker, held != null, staying, others, group);
     if (!objection.isEmpty() && group.isPartial) {
-      own.put(id, (before != null && before.isOut()) ? before : asker);
+      own.put(
+          id, (before != null && before.isOut()) ? before : new Sick(id, state, nowNanos, null));
       return Optional.empty();
     }
-    Grant grant = held != null ? held : new Grant(nowNanos, ready(others, group, nowNanos) - 1);
     own.put(id, new Sick(id, state, nowNanos, objection.isEmpty() ? grant : null));
     return Optional.of(
         new Decision(objection.isEmpty() ? GRANT_NANOS / Nanos.MILLI : 0, objection));
   }
 
-  private static String objection(Sick asker, List<Sick> others, Group group, long nowNanos) {
+  private static String objection(
+      Sick asker, boolean isRenewal, long staying, List<Sick> others, Group group) {
+    long nowNanos = asker.askedNanos;
     // A DEAD pod belongs to its Service for as long as its sidecar asks.
     long size =
         group.alive.size()
@@ -128,11 +143,7 @@ public final class EjectionLimiter {
     Comparator<Sick> order =
         Comparator.comparing(Sick::state).thenComparing(it -> !it.isOut()).thenComparing(Sick::id);
     long ahead = others.stream().filter(it -> order.compare(it, asker) < 0).count();
-    long place =
-        asker.isOut() ? ahead : Math.max(ahead, others.stream().filter(Sick::isOut).count());
-    // Not every pod that is heard gets traffic: it may be unready, or belong to another workload of
-    // the same name.
-    long staying = asker.isOut() ? group.ready : ready(others, group, nowNanos) - 1;
+    long place = isRenewal ? ahead : Math.max(ahead, others.stream().filter(Sick::isOut).count());
     boolean hasRoom = place < size / 2 && (group.ready < 0 || place < staying);
     return hasRoom ? "" : "at most half of a group may be ejected";
   }

@@ -57,21 +57,61 @@ class EjectionLimiterTest {
   @Test
   void shouldNeitherRenewNorRevokeWithAnIncompleteList() {
     assertThat(isGranted("a", State.DEAD, -1, "b", "c")).isTrue();
-    assertThat(ejections.ask("shop/web/a", State.DEAD, new Group(Set.of(), true, -1), nowNanos))
+    assertThat(
+            ejections.ask("shop/web/a", State.DEAD, false, new Group(Set.of(), true, -1), nowNanos))
         .isEmpty();
     assertThat(isGranted("b", State.DEAD, -1, "c")).isFalse();
+  }
+
+  @Test
+  void shouldKeepOneOfTwoPodsEjectedWhenAnotherNodeTakesOver() {
+    assertThat(isGranted("a", State.DEAD, 2, "b")).isTrue();
+    ejections = new EjectionLimiter();
+    assertThat(staysEjected("a", 1, "b")).isTrue();
+    assertThat(isGranted("b", State.DEAD, 1)).isFalse();
+    assertThat(staysEjected("a", 0, "b")).isFalse();
+  }
+
+  @Test
+  void shouldAdoptTheGrantsOfHalfOfAGroupAndNoMore() {
+    assertThat(staysEjected("c", 2, "a", "d")).isTrue();
+    assertThat(staysEjected("b", 2, "a", "d")).isTrue();
+    assertThat(staysEjected("a", 2, "d")).isFalse();
+  }
+
+  @Test
+  void shouldAdoptAGrantOnceTheListIsComplete() {
+    assertThat(
+            ejections.ask("shop/web/a", State.DEAD, true, new Group(Set.of(), true, 1), nowNanos))
+        .isEmpty();
+    assertThat(staysEjected("a", 1, "b")).isTrue();
+  }
+
+  @Test
+  void shouldAdoptNoGrantThatLeavesNoPodReady() {
+    assertThat(isGranted("b", State.DEAD, 2, "a", "c", "d")).isTrue();
+    assertThat(staysEjected("a", 2, "c", "d")).as("before the count shows either").isFalse();
+    ejections = new EjectionLimiter();
+    assertThat(staysEjected("a", 0, "b", "c", "d")).isFalse();
+    assertThat(staysEjected("a", 2, "b", "c", "d")).isTrue();
+    assertThat(isGranted("b", State.DEAD, 2, "c", "d")).as("in the other order").isFalse();
   }
 
   @Test
   void shouldLetNoTenantUseUpTheTable() {
     Group group = new Group(Set.of("x", "y"), false, -1);
     for (int i = 0; i < 11 * EjectionLimiter.PER_TENANT_MAX; i++) {
-      var decision = ejections.ask("flood/" + i + "/a", State.DEAD, group, nowNanos).orElseThrow();
+      var decision =
+          ejections.ask("flood/" + i + "/a", State.DEAD, false, group, nowNanos).orElseThrow();
       assertThat(decision.grantMs() > 0).isEqualTo(i < EjectionLimiter.PER_TENANT_MAX);
     }
     assertThat(isGranted("a", State.DEAD, -1, "b")).isTrue();
     ejections.sweep(nowNanos + EjectionLimiter.GRANT_NANOS);
-    assertThat(ejections.ask("flood/new/a", State.DEAD, group, nowNanos).orElseThrow().grantMs())
+    assertThat(
+            ejections
+                .ask("flood/new/a", State.DEAD, false, group, nowNanos)
+                .orElseThrow()
+                .grantMs())
         .isPositive();
   }
 
@@ -101,7 +141,8 @@ class EjectionLimiterTest {
             pods.keySet().stream().filter(it -> pods.get(it) != State.DEAD).toArray(String[]::new);
         for (String pod : pods.keySet()) {
           if (!isLossy || random.nextInt(4) > 0) {
-            boolean isGranted = isGranted(pod, pods.get(pod), -1, alive);
+            boolean isEjected = outUntil.getOrDefault(pod, nowNanos) - nowNanos > 0;
+            boolean isGranted = isGranted(pod, pods.get(pod), isEjected, -1, alive);
             if (!isLossy || isGranted || random.nextInt(4) > 0) {
               outUntil.put(pod, isGranted ? nowNanos + EjectionLimiter.GRANT_NANOS : nowNanos);
             }
@@ -127,9 +168,18 @@ class EjectionLimiterTest {
   }
 
   private boolean isGranted(String pod, State state, int ready, String... alive) {
+    return isGranted(pod, state, false, ready, alive);
+  }
+
+  private boolean staysEjected(String pod, int ready, String... alive) {
+    return isGranted(pod, State.DEAD, true, ready, alive);
+  }
+
+  private boolean isGranted(
+      String pod, State state, boolean isEjected, int ready, String... alive) {
     Set<String> ids = Set.of(alive).stream().map("shop/web/"::concat).collect(Collectors.toSet());
     return ejections
-            .ask("shop/web/" + pod, state, new Group(ids, false, ready), nowNanos)
+            .ask("shop/web/" + pod, state, isEjected, new Group(ids, false, ready), nowNanos)
             .orElseThrow()
             .grantMs()
         > 0;

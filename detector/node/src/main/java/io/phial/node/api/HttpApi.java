@@ -35,7 +35,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -191,9 +190,15 @@ public final class HttpApi {
         });
   }
 
+  /** Decides whether a pod may leave its Service. */
+  @FunctionalInterface
+  public interface EjectionDecider {
+    /** Returns the answer of {@link EjectionLimiter#ask}, or fails if there is none. */
+    Future<EjectionLimiter.Decision> ask(String id, EjectionLimiter.State state, boolean isEjected);
+  }
+
   /** Lets unhealthy pods ask to leave their Services too. Call before starting. */
-  public void ejections(
-      BiFunction<String, EjectionLimiter.State, Future<EjectionLimiter.Decision>> decider) {
+  public void ejections(EjectionDecider decider) {
     var queue = new FairQueue("requests for ejection", 16, 512);
     routes.add(
         "askEjection",
@@ -207,11 +212,12 @@ public final class HttpApi {
             throw new InvalidParameterException("state is required");
           }
           var state = EjectionLimiter.State.valueOf(word.toUpperCase(Locale.ROOT));
+          boolean isEjected = Boolean.parseBoolean(parameters.get("ejected"));
           json(
               queue,
               request,
               rights,
-              () -> decider.apply(id, state).map(Json::encode).map(Buffer::buffer));
+              () -> decider.ask(id, state, isEjected).map(Json::encode).map(Buffer::buffer));
         });
   }
 

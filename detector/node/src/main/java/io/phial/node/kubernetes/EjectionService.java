@@ -38,7 +38,7 @@ public final class EjectionService {
   /** A larger group counts as this large, which only lowers its limit. */
   private static final int LISTED_MAX = 1_000;
 
-  record Request(String id, State state) {}
+  record Request(String id, State state, boolean isEjected) {}
 
   private final String selfId;
   private final NodeBus bus;
@@ -75,9 +75,9 @@ public final class EjectionService {
   /**
    * Asks the deciding node. Fails if there is none, or if it does not know the group well enough.
    */
-  public Future<Decision> ask(String id, State state) {
+  public Future<Decision> ask(String id, State state, boolean isEjected) {
     String node = decidingNode();
-    Request request = new Request(id, state);
+    Request request = new Request(id, state, isEjected);
     return node.equals(selfId)
         ? decide(request)
         : bus.request(node, OPERATION, Buffer.buffer(Json.encode(request)), TIMEOUT)
@@ -124,7 +124,7 @@ public final class EjectionService {
         new EjectionLimiter.Group(
             alive, list.partial(), management == null ? -1 : management.ready());
     return ejections
-        .ask(request.id, request.state, group, System.nanoTime())
+        .ask(request.id, request.state, request.isEjected, group, System.nanoTime())
         .map(Future::succeededFuture)
         .orElseGet(() -> Future.failedFuture("some pods of " + prefix + " may be missing"));
   }

@@ -650,6 +650,10 @@ paths:
           required: true
           description: A pod that is `dead` comes before one that is `failing` now and then. `well` returns a grant.
           schema: {type: string, enum: [dead, failing, well]}
+        - name: ejected
+          in: query
+          description: The pod holds a grant that has not expired. A node that takes over the decisions can then renew it.
+          schema: {type: boolean, default: false}
       responses:
         '200':
           description: The decision.
