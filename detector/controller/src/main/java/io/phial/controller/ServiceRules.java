@@ -244,10 +244,22 @@ final class ServiceRules {
     options.put("machine", machine);
     options.put(
         "ready", first(readyForEjection(all, namesakes, cluster), hasSidecars ? "" + ready : ""));
+    options.put("unready", unreadyTags(services, cluster));
     long waitMillis = replaceMillis(services.get(0), ready, min, wanted);
     options.put("replace-within", DurationText.exact((waitMillis / 1_000) * Nanos.SECOND));
     options.values().removeIf(String::isEmpty);
     return options;
+  }
+
+  private static String unreadyTags(List<Service> services, KubernetesSnapshot cluster) {
+    String group = services.get(0).name().id();
+    return services.stream()
+        .flatMap(service -> cluster.podsOf(service).stream())
+        .filter(pod -> pod.hasSidecar() && (!pod.isReady() || pod.isOver()))
+        .sorted(Comparator.comparing(Pod::isOver).thenComparing(Pod::name))
+        .limit(PodIds.TAGS_MAX)
+        .map(pod -> PodIds.tag(PodIds.name(group, pod.name())))
+        .collect(Collectors.joining(","));
   }
 
   private static long failing(Service service, PodSummary summary, long nowMillis) {

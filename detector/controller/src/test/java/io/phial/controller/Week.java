@@ -170,6 +170,7 @@ final class Week implements PhialApi {
                     options.containsKey("critical"),
                     options.getOrDefault("machine", ""),
                     options.containsKey("live") ? -1 : number(options, "ready"),
+                    List.of(options.getOrDefault("unready", "").split(",", -1)),
                     BeatLine.millis(options.getOrDefault("replace-within", "2m")));
             groups.add(
                 new HealthSurvey.Group(

@@ -163,6 +163,7 @@ class OpenApiPropertyTest {
                 "critical",
                 "machine",
                 "ready",
+                "unready",
                 "replace-within",
                 "cursor")
             .anyMatch(parameters::containsKey)) {

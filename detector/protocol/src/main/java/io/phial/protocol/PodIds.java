@@ -24,6 +24,10 @@ public final class PodIds {
   /** With a node's id, the group by which the controller says that this node's machine is lost. */
   public static final String LOST_NODES = "_kubernetes/lost-nodes/";
 
+  /** How many {@link #tag tags} one list of a group's pods may have. */
+  public static final int TAGS_MAX = 50;
+
+  private static final int TAG_CHARS = 5;
   private static final int NAME_CHARS_MIN = 16;
   private static final int HASH_BYTES = 6;
   private static final int GENERATED_CHARS_MAX = 63;
@@ -63,6 +67,11 @@ public final class PodIds {
       return "statefulset";
     }
     return OF_CRON_JOB.matcher(end).matches() ? "cronjob" : "";
+  }
+
+  /** Returns the end of a pod's id or {@link #name}, which tells it from others of its workload. */
+  public static String tag(String id) {
+    return id.substring(Math.max(id.lastIndexOf('/') + 1, id.length() - TAG_CHARS));
   }
 
   /** Returns the last part of a pod's id: its name, shortened if the id would be too long. */

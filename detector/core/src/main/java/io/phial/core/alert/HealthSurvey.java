@@ -155,6 +155,7 @@ public record HealthSurvey(
    * @param isCritical whether the fault keeps it below its minimum, for long or again and again
    * @param machine the lost machine because of which it lacks members, or empty
    * @param ready how many members Kubernetes calls ready, if their sidecars are counted; else -1
+   * @param unready the {@link PodIds#tag tags} of the members that it does not call ready
    * @param replaceMillis how long it may take to replace members that have left in order
    */
   public record Managed(
@@ -164,6 +165,7 @@ public record HealthSurvey(
       boolean isCritical,
       String machine,
       int ready,
+      List<String> unready,
       long replaceMillis) {}
 
   /** Returns the state of the cluster, with the failed runs that no alert has yet. */
@@ -269,7 +271,7 @@ public record HealthSurvey(
     int inPlace = failing.inPlace();
     String members = inPlace == 1 ? "a member is failing" : inPlace + " members are failing";
     // Members that keep failing or restarting are live, but cannot make up a minimum.
-    boolean isUnreliable = failing.live() > 0 && group.live - failing.live() < group.min;
+    boolean isUnreliable = failing.live() > 0 && reliable(group, managed, failing) < group.min;
     long pendingMillis = managed.fault.isEmpty() ? CAUSE_MILLIS : LOST_MILLIS;
     if (!managed.isCritical && (isShort || isUnreliable)) {
       pendingMillis = pendingMillis(group, outageMillis(failing));
@@ -278,6 +280,16 @@ public record HealthSurvey(
     return condition(
             group, managed.fault.isEmpty() ? members : managed.fault, failing, pendingMillis)
         .with(new Impact(isWarning, hung(group, failing), "", false));
+  }
+
+  /** Counts the members that are ready and do not keep failing. */
+  private static long reliable(Group group, Managed managed, ScanResult.Members failing) {
+    long readyButFailing =
+        failing.live() - failing.liveTags().stream().filter(managed.unready::contains).count();
+    // A controller counts only ready members as live.
+    return managed.ready < 0
+        ? group.live - readyButFailing
+        : Math.min(group.live - failing.live(), managed.ready - readyButFailing);
   }
 
   private Condition shortage(Group group, ScanResult.Members failing, ScanResult clients) {

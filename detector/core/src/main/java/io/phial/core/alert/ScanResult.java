@@ -6,6 +6,7 @@ import io.phial.core.blind.ProlongedBlindness;
 import io.phial.core.health.Health;
 import io.phial.core.record.ClientRecord;
 import io.phial.core.spec.ClientSpec;
+import io.phial.protocol.PodIds;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -68,6 +69,7 @@ public record ScanResult(
    *     ended
    * @param silent how many of those are not heard at all
    * @param live how many count as live all the same, because they work between their failures
+   * @param liveTags the {@link PodIds#tag tags} of the first of those, in a managed group
    * @param machine the one on which all of them have fallen silent, or empty
    */
   public record Members(
@@ -76,9 +78,10 @@ public record ScanResult(
       int hung,
       int silent,
       int live,
+      List<String> liveTags,
       String machine,
       List<Failure> latest) {
-    static final Members NONE = new Members(0, 0, 0, 0, 0, "", List.of());
+    static final Members NONE = new Members(0, 0, 0, 0, 0, List.of(), "", List.of());
 
     /**
      * Returns one member.
@@ -97,6 +100,7 @@ public record ScanResult(
           (isManaged && !health.isLive() && (failsChecks || machine != null)) ? 1 : 0,
           machine == null ? 0 : 1,
           health.isLive() ? 1 : 0,
+          (isManaged && health.isLive()) ? List.of(PodIds.tag(failure.id)) : List.of(),
           Objects.requireNonNullElse(machine, ""),
           List.of(failure));
     }
@@ -104,6 +108,7 @@ public record ScanResult(
     /** Keeps only the latest few. Pods that were replaced long ago explain nothing. */
     public Members {
       machine = Objects.requireNonNullElse(machine, "");
+      liveTags = Objects.requireNonNullElse(liveTags, List.of());
       latest =
           latest.stream()
               .sorted(
@@ -127,6 +132,7 @@ public record ScanResult(
           hung + other.hung,
           silent + other.silent,
           live + other.live,
+          Stream.concat(liveTags.stream(), other.liveTags.stream()).limit(PodIds.TAGS_MAX).toList(),
           machine.equals(other.machine) ? machine : "",
           Stream.concat(latest.stream(), other.latest.stream()).toList());
     }
@@ -139,6 +145,7 @@ public record ScanResult(
           Math.min(left, hung),
           Math.min(left, silent),
           Math.min(left, live),
+          liveTags,
           machine,
           named);
     }

@@ -149,6 +149,10 @@ class FromBeatToChatTest {
               new HealthSurvey.Group(
                   id, id + "/", min, live, wereMet.contains(id), false, managed.get(id)));
         });
+    return survey(found, groups);
+  }
+
+  private HealthSurvey survey(ScanResult found, List<HealthSurvey.Group> groups) {
     var answer = new HealthSurvey.Answer("n1", 0, nowMillis(), found, List.of(), machines);
     return new HealthSurvey(
         "n1",
@@ -204,7 +208,8 @@ class FromBeatToChatTest {
     start(members);
     minimums.put("shop/web", 1);
     managed.put(
-        "shop/web", new HealthSurvey.Managed("controller", fault, 1, false, "", -1, 120_000));
+        "shop/web",
+        new HealthSurvey.Managed("controller", fault, 1, false, "", -1, List.of(), 120_000));
   }
 
   @Test
@@ -247,7 +252,7 @@ class FromBeatToChatTest {
       // This member stands in for the controller's count.
       start(other + "/healthy");
       minimums.put(other, 1);
-      managed.put(other, new HealthSurvey.Managed("c", "", 0, false, "", -1, 120_000));
+      managed.put(other, new HealthSurvey.Managed("c", "", 0, false, "", -1, List.of(), 120_000));
     }
     pass(30);
     beating.remove(id);
@@ -298,7 +303,9 @@ class FromBeatToChatTest {
         new AlertTable.Condition("dark", Alert.Kind.MACHINE, "_machines/m", 1, "is dark", hit, 0);
     machines = List.of(dark.with(AlertTable.Impact.WARNING));
     pass(60);
-    managed.put("shop/web", new HealthSurvey.Managed("controller", "", 0, false, "m", -1, 120_000));
+    managed.put(
+        "shop/web",
+        new HealthSurvey.Managed("controller", "", 0, false, "m", -1, List.of(), 120_000));
     pass(600);
     assertThat(news()).containsExactly("OPENED dark");
     assertThat(last().isWarning()).isTrue();
@@ -320,7 +327,7 @@ class FromBeatToChatTest {
   @ValueSource(strings = {"the controller is late", "another node evaluates"})
   void shouldNotCountTheTimeThatAMachineHasCoveredTowardsTheNextCause(String mishap) {
     manage("", "shop/web/a@m");
-    var allReady = new HealthSurvey.Managed("c", "", 0, false, "", 1, 120_000);
+    var allReady = new HealthSurvey.Managed("c", "", 0, false, "", 1, List.of(), 120_000);
     managed.put("shop/web", allReady);
     pass(30);
     beating.clear();
@@ -328,7 +335,8 @@ class FromBeatToChatTest {
         List.of(
             new AlertTable.Condition("dark", Alert.Kind.MACHINE, "_machines/m", 1, "is dark", 0));
     if (mishap.equals("another node evaluates")) {
-      managed.put("shop/web", new HealthSurvey.Managed("c", "", 0, false, "m", 0, 120_000));
+      managed.put(
+          "shop/web", new HealthSurvey.Managed("c", "", 0, false, "m", 0, List.of(), 120_000));
       pass(350);
       table = new AlertTable(STEADY_SECONDS * 1_000L, false, table.rows());
       managed.put("shop/web", allReady);
@@ -349,19 +357,43 @@ class FromBeatToChatTest {
     pass(30);
     beating.retainAll(Set.of("shop/web/b"));
     pass(100);
-    managed.put("shop/web", new HealthSurvey.Managed("controller", "", 0, false, "m", -1, 120_000));
+    managed.put(
+        "shop/web",
+        new HealthSurvey.Managed("controller", "", 0, false, "m", -1, List.of(), 120_000));
     pass(100);
     assertThat(news()).containsExactly("OPENED lost:m");
+  }
+
+  /** Of three pods, one is unready, and web-0 keeps failing. The minimum is two. */
+  @ParameterizedTest
+  @CsvSource({
+    "3, 2, web-0, true",
+    "3, 2, web-1, false",
+    "2, -1, web-0, true",
+    "2, -1, web-1, false"
+  })
+  void shouldLackEachSickPodOnceWhoeverCounts(
+      int live, int ready, String unready, boolean isWarning) {
+    var failure = new ScanResult.Failure("shop/web/web-0", "", 0);
+    var members = ScanResult.Members.of(failure, Health.KEEPS_FAILING, true, false, null);
+    var found =
+        new ScanResult(List.of(), Map.of(), Map.of(), Map.of("shop/web", members), List.of());
+    var status =
+        new HealthSurvey.Managed("c", "not ready", 1, false, "", ready, List.of(unready), 120_000);
+    var group = new HealthSurvey.Group("shop/web", "shop/web/", 2, live, true, false, status);
+    assertThat(survey(found, List.of(group)).present(List.of()).conditions())
+        .singleElement()
+        .returns(isWarning, it -> it.impact().isWarning());
   }
 
   @Test
   void shouldOnlyWarnOfReadyPodsWhoseSidecarsDoNotReport() {
     minimums.put("shop/web", 1);
-    managed.put("shop/web", new HealthSurvey.Managed("c", "", 0, false, "", 1, 120_000));
+    managed.put("shop/web", new HealthSurvey.Managed("c", "", 0, false, "", 1, List.of(), 120_000));
     pass(300);
     assertThat(news()).containsExactly("OPENED group:shop/web");
     assertThat(last()).matches(Alert::isWarning).matches(it -> it.reason().contains("sidecars"));
-    managed.put("shop/web", new HealthSurvey.Managed("c", "", 0, false, "", 0, 120_000));
+    managed.put("shop/web", new HealthSurvey.Managed("c", "", 0, false, "", 0, List.of(), 120_000));
     pass(180);
     assertThat(last().isWarning()).isFalse();
   }
@@ -372,7 +404,8 @@ class FromBeatToChatTest {
     pass(60);
     minimums.put(PodIds.LOST_NODES + "n2", 1);
     managed.put(
-        PodIds.LOST_NODES + "n2", new HealthSurvey.Managed("c", "", 0, false, "m", -1, 120_000));
+        PodIds.LOST_NODES + "n2",
+        new HealthSurvey.Managed("c", "", 0, false, "m", -1, List.of(), 120_000));
     pass(600);
     assertThat(news()).containsExactly("OPENED lost:m");
     assertThat(last().members()).map(Alert.Member::id).containsExactly("n2");
@@ -407,7 +440,9 @@ class FromBeatToChatTest {
   @Test
   void shouldLetNoGroupHideTheClientsOfOthersBehindAMachine() {
     manage("", "shop/web/a", "bank/db@m");
-    managed.put("shop/web", new HealthSurvey.Managed("controller", "", 0, false, "m", -1, 120_000));
+    managed.put(
+        "shop/web",
+        new HealthSurvey.Managed("controller", "", 0, false, "m", -1, List.of(), 120_000));
     pass(60);
     fail("bank/db@m", "crashed");
     pass(40);

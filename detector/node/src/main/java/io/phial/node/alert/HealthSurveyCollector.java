@@ -263,6 +263,7 @@ public final class HealthSurveyCollector {
             own.isCritical(),
             own.machine(),
             own.live() < 0 ? own.ready() : -1,
+            List.of(own.unready().split(",", -1)),
             own.replaceWithin().toMillis());
   }
 

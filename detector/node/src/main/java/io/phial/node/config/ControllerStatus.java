@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param isCritical whether the fault keeps a group below its minimum, for long or again and again
  * @param machine the lost machine because of which a group lacks members, or empty
  * @param ready how many members get traffic, if they have sidecars; otherwise -1
+ * @param unready the ends of the ids of members that get none, separated by commas
  * @param replaceWithin how long it may take to replace members that have left in order
  * @param cursor the controller's own note of how far it has reported a job's runs; may be empty
  */
@@ -31,13 +32,15 @@ public record ControllerStatus(
     boolean isCritical,
     String machine,
     int ready,
+    String unready,
     Duration replaceWithin,
     String cursor) {
   /** The option that makes an expectation a managed one. */
   public static final String OPTION = "managed-by";
 
   private static final List<String> OF_GROUP =
-      List.of("live", "fault", "failing", "critical", "machine", "ready", "replace-within");
+      List.of(
+          "live", "fault", "failing", "critical", "machine", "ready", "unready", "replace-within");
   private static final Duration USUAL_REPLACE = Duration.ofMinutes(2);
 
   /** Throws {@link IllegalArgumentException} with a message for the user if a value is invalid. */
@@ -48,6 +51,9 @@ public record ControllerStatus(
       throw new IllegalArgumentException("fault must be one line of at most 240 characters");
     } else if (!machine.isEmpty() && !ClientTraits.isZone(machine)) {
       throw new IllegalArgumentException(ClientTraitsText.bound("machine"));
+    } else if (!unready.matches("[\\w.,-]{0,300}")) {
+      throw new IllegalArgumentException(
+          "unready must be at most 300 characters of ids and commas");
     } else if (!cursor.matches("\\w{0,32}")) {
       throw new IllegalArgumentException("cursor must be at most 32 letters and digits");
     }
@@ -73,6 +79,7 @@ public record ControllerStatus(
             Boolean.parseBoolean(options.get("critical")),
             options.getOrDefault("machine", ""),
             Integer.parseInt(options.getOrDefault("ready", "-1")),
+            options.getOrDefault("unready", ""),
             Expectation.duration("replace-within", options, USUAL_REPLACE),
             options.getOrDefault("cursor", ""));
   }
@@ -87,6 +94,7 @@ public record ControllerStatus(
     options.put("critical", isCritical ? "true" : "");
     options.put("machine", machine);
     options.put("ready", ready < 0 ? "" : Integer.toString(ready));
+    options.put("unready", unready);
     options.put(
         "replace-within",
         replaceWithin.equals(USUAL_REPLACE) ? "" : DurationText.exact(replaceWithin));

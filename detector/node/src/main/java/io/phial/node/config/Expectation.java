@@ -218,6 +218,7 @@ public record Expectation(
                         "critical",
                         "machine",
                         "ready",
+                        "unready",
                         "replace-within",
                         "cursor")));
     return management != null && both.get(0).equals(both.get(1));

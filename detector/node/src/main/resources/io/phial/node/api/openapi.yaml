@@ -282,6 +282,10 @@ paths:
           in: query
           description: With `managed-by`. How many members get traffic. The nodes never eject the last of them.
           schema: {type: integer, minimum: 0, maximum: 100000000}
+        - name: unready
+          in: query
+          description: With `managed-by`. The last five characters of the ids of up to 50 members that get no traffic. If one of them also keeps failing, the group lacks it only once.
+          schema: {type: string, examples: ["x2k9p,web-0"]}
         - name: replace-within
           in: query
           description: With `managed-by`. How long a group may lack members that have left in order. The default is 2m.

@@ -475,7 +475,7 @@ Expectation:
     certificateExpiresAt: {$ref: '#/Time', description: The end of the certificate that a probe saw last.}
     management:
       type: object
-      description: Only if a controller manages it. The parameters `managed-by`, `live`, `fault`, `failing`, `critical`, `machine`, `ready`, `replace-within` and `cursor` that apply.
+      description: Only if a controller manages it. The parameters `managed-by`, `live`, `fault`, `failing`, `critical`, `machine`, `ready`, `unready`, `replace-within` and `cursor` that apply.
       additionalProperties: {type: string}
     probe: &probe
       type: object
