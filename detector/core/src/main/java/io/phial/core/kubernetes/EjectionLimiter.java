@@ -103,13 +103,14 @@ public final class EjectionLimiter {
     }
     pods.add(tenant, 1);
     List<Sick> others = List.copyOf(own.values());
-    Grant held = before == null ? null : before.grant;
+    // A pod whose grant was lost on its way is still among the ready ones.
+    Grant held = (before == null || !isEjected) ? null : before.grant;
     // A pod that another node has ejected is already missing from the ready ones.
     Grant grant =
         held != null
             ? held
             : new Grant(nowNanos, ready(others, group, nowNanos) - (isEjected ? 0 : 1));
-    Sick asker = new Sick(id, state, nowNanos, isEjected ? grant : held);
+    Sick asker = new Sick(id, state, nowNanos, isEjected ? grant : null);
     // Not every pod that is heard gets traffic: it may be unready, or belong to another workload of
     // the same name.
     long staying = held != null ? group.ready : grant.readyAfter;

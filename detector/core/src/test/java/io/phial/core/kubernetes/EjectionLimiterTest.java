@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.core.kubernetes.EjectionLimiter.Group;
 import io.phial.core.kubernetes.EjectionLimiter.State;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class EjectionLimiterTest {
   private EjectionLimiter ejections = new EjectionLimiter();
+  private final Set<String> ejected = new HashSet<>();
   private long nowNanos = Long.MAX_VALUE - 5 * SECOND;
 
   @Test
@@ -43,6 +45,13 @@ class EjectionLimiterTest {
   }
 
   @Test
+  void shouldKeepTheLastReadyPodWhenItsGrantNeverArrived() {
+    assertThat(isGranted("a", State.DEAD, false, 2, "b")).isTrue();
+    assertThat(isGranted("a", State.DEAD, false, 2, "b")).as("while b is ready").isTrue();
+    assertThat(isGranted("a", State.DEAD, false, 1, "b")).as("once b is unready").isFalse();
+  }
+
+  @Test
   void shouldEjectNoMorePodsThanStayReady() {
     String[] heard = {"a", "b", "c", "of-namesake-1", "of-namesake-2", "of-namesake-3"};
     assertThat(isGranted("a", State.FAILING, 3, heard)).isTrue();
@@ -58,7 +67,7 @@ class EjectionLimiterTest {
   void shouldNeitherRenewNorRevokeWithAnIncompleteList() {
     assertThat(isGranted("a", State.DEAD, -1, "b", "c")).isTrue();
     assertThat(
-            ejections.ask("shop/web/a", State.DEAD, false, new Group(Set.of(), true, -1), nowNanos))
+            ejections.ask("shop/web/a", State.DEAD, true, new Group(Set.of(), true, -1), nowNanos))
         .isEmpty();
     assertThat(isGranted("b", State.DEAD, -1, "c")).isFalse();
   }
@@ -92,6 +101,7 @@ class EjectionLimiterTest {
     assertThat(isGranted("b", State.DEAD, 2, "a", "c", "d")).isTrue();
     assertThat(staysEjected("a", 2, "c", "d")).as("before the count shows either").isFalse();
     ejections = new EjectionLimiter();
+    ejected.clear();
     assertThat(staysEjected("a", 0, "b", "c", "d")).isFalse();
     assertThat(staysEjected("a", 2, "b", "c", "d")).isTrue();
     assertThat(isGranted("b", State.DEAD, 2, "c", "d")).as("in the other order").isFalse();
@@ -168,7 +178,11 @@ class EjectionLimiterTest {
   }
 
   private boolean isGranted(String pod, State state, int ready, String... alive) {
-    return isGranted(pod, state, false, ready, alive);
+    boolean isGranted = isGranted(pod, state, ejected.remove(pod), ready, alive);
+    if (isGranted) {
+      ejected.add(pod);
+    }
+    return isGranted;
   }
 
   private boolean staysEjected(String pod, int ready, String... alive) {
