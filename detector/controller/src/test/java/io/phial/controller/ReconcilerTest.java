@@ -619,7 +619,10 @@ class ReconcilerTest implements PhialApi {
     podWithSidecar("a", "ReplicaSet", "phase: Running");
     podWithSidecar("b", "ReplicaSet", READY);
     pass(10);
-    assertThat(web()).containsKey("fault").containsEntry("unready", "a").doesNotContainKey("live");
+    assertThat(web())
+        .containsKey("fault")
+        .containsEntry("unready", PodIds.tag("a"))
+        .doesNotContainKey("live");
     dead.add("shop/web/b");
     isSilent = false;
     pass(10);

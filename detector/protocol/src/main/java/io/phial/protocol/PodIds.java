@@ -6,6 +6,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.zip.CRC32;
 
 /**
  * The ids of Kubernetes pods, {@code NAMESPACE/WORKLOAD/POD}. Agents and nodes must agree on them.
@@ -27,7 +28,9 @@ public final class PodIds {
   /** How many {@link #tag tags} one list of a group's pods may have. */
   public static final int TAGS_MAX = 50;
 
-  private static final int TAG_CHARS = 5;
+  /** As many as have five digits in base 36. */
+  private static final int TAG_VALUES = 36 * 36 * 36 * 36 * 36;
+
   private static final int NAME_CHARS_MIN = 16;
   private static final int HASH_BYTES = 6;
   private static final int GENERATED_CHARS_MAX = 63;
@@ -69,9 +72,14 @@ public final class PodIds {
     return OF_CRON_JOB.matcher(end).matches() ? "cronjob" : "";
   }
 
-  /** Returns the end of a pod's id or {@link #name}, which tells it from others of its workload. */
+  /**
+   * Returns a short hash of a pod's {@link #name}, given that or its id. The end of the name would
+   * not do, since a group may have several StatefulSets.
+   */
   public static String tag(String id) {
-    return id.substring(Math.max(id.lastIndexOf('/') + 1, id.length() - TAG_CHARS));
+    CRC32 hash = new CRC32();
+    hash.update(id.substring(id.lastIndexOf('/') + 1).getBytes(StandardCharsets.UTF_8));
+    return Long.toString(hash.getValue() % TAG_VALUES, 36);
   }
 
   /** Returns the last part of a pod's id: its name, shortened if the id would be too long. */

@@ -284,6 +284,10 @@ public record HealthSurvey(
 
   /** Counts the members that are ready and do not keep failing. */
   private static long reliable(Group group, Managed managed, ScanResult.Members failing) {
+    if (managed.ready >= 0 && failing.live() > PodIds.TAGS_MAX) {
+      // Those without a tag may be the unready ones.
+      return Math.min(group.live - failing.live(), managed.ready);
+    }
     long readyButFailing =
         failing.live() - failing.liveTags().stream().filter(managed.unready::contains).count();
     // A controller counts only ready members as live.

@@ -364,23 +364,47 @@ class FromBeatToChatTest {
     assertThat(news()).containsExactly("OPENED lost:m");
   }
 
-  /** Of three pods, one is unready, and web-0 keeps failing. The minimum is two. */
+  /** Of three pods, one is unready, and east-web-0 keeps failing. The minimum is two. */
   @ParameterizedTest
   @CsvSource({
-    "3, 2, web-0, true",
-    "3, 2, web-1, false",
-    "2, -1, web-0, true",
-    "2, -1, web-1, false"
+    "3, 2, east-web-0, true",
+    "3, 2, east-web-1, false",
+    "3, 2, west-web-0, false",
+    "2, -1, east-web-0, true",
+    "2, -1, east-web-1, false",
+    "2, -1, west-web-0, false"
   })
   void shouldLackEachSickPodOnceWhoeverCounts(
       int live, int ready, String unready, boolean isWarning) {
-    var failure = new ScanResult.Failure("shop/web/web-0", "", 0);
+    var failure = new ScanResult.Failure("shop/web/east-web-0", "", 0);
     var members = ScanResult.Members.of(failure, Health.KEEPS_FAILING, true, false, null);
     var found =
         new ScanResult(List.of(), Map.of(), Map.of(), Map.of("shop/web", members), List.of());
     var status =
-        new HealthSurvey.Managed("c", "not ready", 1, false, "", ready, List.of(unready), 120_000);
+        new HealthSurvey.Managed(
+            "c", "not ready", 1, false, "", ready, List.of(PodIds.tag(unready)), 120_000);
     var group = new HealthSurvey.Group("shop/web", "shop/web/", 2, live, true, false, status);
+    assertThat(survey(found, List.of(group)).present(List.of()).conditions())
+        .singleElement()
+        .returns(isWarning, it -> it.impact().isWarning());
+  }
+
+  /** Of 400 pods, 90 keep failing and are ejected. The minimum is 300. */
+  @ParameterizedTest
+  @CsvSource({"310, true", "299, false"})
+  void shouldLackEachSickPodOnceWhenTheyAreTooManyToList(int ready, boolean isWarning) {
+    List<String> sick = IntStream.range(0, 90).mapToObj(i -> "shop/web/web-" + i).toList();
+    var members =
+        sick.stream()
+            .map(id -> new ScanResult.Failure(id, "", 0))
+            .map(one -> ScanResult.Members.of(one, Health.KEEPS_FAILING, true, false, null))
+            .reduce(ScanResult.Members::plus)
+            .orElseThrow();
+    var found =
+        new ScanResult(List.of(), Map.of(), Map.of(), Map.of("shop/web", members), List.of());
+    List<String> unready = sick.stream().limit(PodIds.TAGS_MAX).map(PodIds::tag).toList();
+    var status = new HealthSurvey.Managed("c", "", 0, false, "", ready, unready, 120_000);
+    var group = new HealthSurvey.Group("shop/web", "shop/web/", 300, 400, true, false, status);
     assertThat(survey(found, List.of(group)).present(List.of()).conditions())
         .singleElement()
         .returns(isWarning, it -> it.impact().isWarning());

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param isCritical whether the fault keeps a group below its minimum, for long or again and again
  * @param machine the lost machine because of which a group lacks members, or empty
  * @param ready how many members get traffic, if they have sidecars; otherwise -1
- * @param unready the ends of the ids of members that get none, separated by commas
+ * @param unready short hashes of the names of members that get none, separated by commas
  * @param replaceWithin how long it may take to replace members that have left in order
  * @param cursor the controller's own note of how far it has reported a job's runs; may be empty
  */
@@ -53,7 +53,7 @@ public record ControllerStatus(
       throw new IllegalArgumentException(ClientTraitsText.bound("machine"));
     } else if (!unready.matches("[\\w.,-]{0,300}")) {
       throw new IllegalArgumentException(
-          "unready must be at most 300 characters of ids and commas");
+          "unready must be at most 300 characters of hashes and commas");
     } else if (!cursor.matches("\\w{0,32}")) {
       throw new IllegalArgumentException("cursor must be at most 32 letters and digits");
     }

@@ -284,8 +284,8 @@ paths:
           schema: {type: integer, minimum: 0, maximum: 100000000}
         - name: unready
           in: query
-          description: With `managed-by`. The last five characters of the ids of up to 50 members that get no traffic. If one of them also keeps failing, the group lacks it only once.
-          schema: {type: string, examples: ["x2k9p,web-0"]}
+          description: With `managed-by`. Hashes of up to 50 members that get no traffic. Each is the CRC-32 of the last part of an id, modulo 36^5, in base 36. If one of them also keeps failing, the group lacks it only once.
+          schema: {type: string, examples: ["x2k9p,4hq0z"]}
         - name: replace-within
           in: query
           description: With `managed-by`. How long a group may lack members that have left in order. The default is 2m.
