@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
 import io.phial.node.database.Disks;
+import io.phial.protocol.PodIds;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -308,6 +309,27 @@ class ExpectationsTest {
       assertThat(json(node, "/v1/groups?prefix=" + prefix).at("/total/live"))
           .isEqualTo(row.at("/live"));
     }
+  }
+
+  @Test
+  void shouldListAllUnreadyPodsOfALongReport() throws Exception {
+    PhialNode node = start(Map.of());
+    List<String> tags =
+        IntStream.range(0, PodIds.TAGS_MAX).mapToObj(i -> PodIds.tag("web-" + i)).toList();
+    String report =
+        ALL
+            + "/shop/web?min=9&managed-by=c&live=1&failing=1&critical=true&machine=m&ready=1"
+            + ("&replace-within=5m&fault=" + "%3A".repeat(240))
+            + ("&description=" + "%E6%97%A5".repeat(200))
+            + ("&runbook=https://" + "r".repeat(492));
+    Callable<String> listed =
+        () -> json(node, ALL).at("/expectations/0/management/unready").asText();
+
+    assertThat(send(node, "PUT", report + "&unready=" + String.join("%2C", tags))).isEqualTo(200);
+    until("they are listed", () -> listed.call().equals(String.join(",", tags)));
+    assertThat(send(node, "PUT", report + "&unready=" + "a".repeat(301))).isEqualTo(400);
+    assertThat(send(node, "PUT", report)).isEqualTo(200);
+    until("they are ready", () -> listed.call().isEmpty());
   }
 
   @Test
