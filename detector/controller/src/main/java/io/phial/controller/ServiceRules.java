@@ -37,6 +37,9 @@ final class ServiceRules {
   /** A machine that is back needs this long to report what has become of its pods. */
   private static final long RETURN_MILLIS = 15_000;
 
+  /** A program may still give up this long after its machine is back on the network. */
+  private static final long RECONNECT_MILLIS = 5_000;
+
   private static final long EARLY_MILLIS = 60_000;
   private static final long REPLACE_MILLIS_MAX = Nanos.DAY / Nanos.MILLI;
 
@@ -426,6 +429,12 @@ final class ServiceRules {
   /** Returns false if a pod has worked since its machine came back, and has failed by itself. */
   private static boolean hasFailedWith(KubernetesSnapshot.Machine machine, Pod pod) {
     Pod.Crash crash = pod.crash();
+    if (crash != null
+        && crash.ranMillis() > EARLY_MILLIS
+        && crash.atMillis() > machine.changedMillis() + RECONNECT_MILLIS) {
+      // The kubelet dates a crash itself, and this container has outlived the loss.
+      return false;
+    }
     long troubleMillis =
         (pod.isReady() && crash != null) ? crash.atMillis() : pod.readyChangedMillis();
     return troubleMillis < machine.changedMillis() + RETURN_MILLIS;

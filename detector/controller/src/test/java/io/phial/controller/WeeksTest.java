@@ -33,6 +33,11 @@ class WeeksTest {
     assertThat(counts).containsKeys("planned", "alerts", "critical");
   }
 
+  @Test
+  void shouldTellOfACrashJustAfterAMachineHasReturned() throws IOException {
+    assertThat(new Week(8212).play()).isEmpty();
+  }
+
   /** A rollout dips below the minimum three times before Kubernetes notices a lost machine. */
   @Test
   void shouldNotWarnOfRepeatedOutagesThatALostMachineExplains() throws IOException {
