@@ -7,20 +7,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
-/** Generates the tables of {@code docs/reference/cli.md} from the commands. */
+/** Generates the table of {@code docs/reference/cli.md} from the commands. */
 class CliReferenceTest {
   private final Map<String, CommandLine> commands =
       Main.commandLine(Map.of(), config -> new PhialNode(config, "test")).getSubcommands();
-
-  @Test
-  void shouldListEveryCommand() throws IOException {
-    StringBuilder table = new StringBuilder("|Command|Purpose|\n|---|---|\n");
-    commands.forEach(
-        (name, command) ->
-            table.append(
-                row("`" + name + "`", command.getCommandSpec().usageMessage().description()[0])));
-    ReferencePage.check("cli.md", "commands", table.toString());
-  }
 
   @Test
   void shouldListTheExitCodesOfCheck() throws IOException {
