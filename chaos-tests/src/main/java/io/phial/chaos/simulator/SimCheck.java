@@ -23,10 +23,12 @@ import io.phial.chaos.checker.Site;
 import io.phial.chaos.checker.Story;
 import io.phial.chaos.simulator.Network.Rule;
 import io.phial.core.placement.Slots;
+import io.phial.core.replication.Row;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
 import io.phial.membership.gossip.GossipOptions;
 import io.phial.node.config.Expectation;
+import io.phial.node.database.HistoryReader;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -44,6 +46,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.ObjIntConsumer;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +54,7 @@ import org.jspecify.annotations.Nullable;
 /** Plays a run of the {@link Checker} on simulated nodes. The same script gives the same result. */
 public final class SimCheck implements Backend, Backend.Sites, FaultInjector {
   private static final long EPOCH_MILLIS_AT_START = 1_700_000_000_000L;
+  private static final Pattern EPOCH_MILLIS = Pattern.compile("\\b\\d{13}\\b");
   private static final long RECOVERY_NANOS = 120 * SECOND;
   private static final long POLL_NANOS = 400 * MILLI;
   private static final long CATCH_UP_MILLIS = 15_000;
@@ -93,6 +97,7 @@ public final class SimCheck implements Backend, Backend.Sites, FaultInjector {
   private SimDisk oldDisk = new SimDisk();
   private Set<Integer> cutOffNodes = Set.of();
   private @Nullable Consumer<String> out;
+  private String tracedId = "";
   private int tracedSlot = -1;
   private long originNanos;
   private boolean isOver;
@@ -119,6 +124,7 @@ public final class SimCheck implements Backend, Backend.Sites, FaultInjector {
 
   /** Prints what the nodes do, and the way of the reports of one client's slot. */
   public void trace(String client, Consumer<String> lines) {
+    tracedId = client;
     tracedSlot = Slots.slotOf(client);
     out = lines;
   }
@@ -193,7 +199,28 @@ public final class SimCheck implements Backend, Backend.Sites, FaultInjector {
           new History.Snapshot(
               process.node.index, nowMillis(), verdicts, process.events.journal()));
     }
+    if (isTraced()) {
+      processes().stream().limit(1).flatMap(it -> it.disk.history()).forEach(this::logRow);
+    }
     isOver = true;
+  }
+
+  /** Prints a row from which the traced client's availability follows, in the time of the run. */
+  private void logRow(Row row) {
+    Row.Text text = row.text();
+    if (text.subject().equals(tracedId) || text.kind().equals(HistoryReader.UPTIME)) {
+      String line =
+          String.join(
+              " ",
+              "row of " + row.atMillis() + ", clock " + row.clock() + ":",
+              text.subject(),
+              text.state(),
+              text.details());
+      log(
+          EPOCH_MILLIS
+              .matcher(line)
+              .replaceAll(it -> History.seconds(Long.parseLong(it.group()) - originMillis())));
+    }
   }
 
   private SimProcess processOf(int node) {
