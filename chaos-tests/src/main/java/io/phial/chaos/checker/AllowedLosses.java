@@ -54,8 +54,17 @@ final class AllowedLosses {
             .filter(atMillis -> !hasKeptBeating(history, id, atMillis, end.beginMillis()))
             .mapToObj(atMillis -> history.outages(atMillis, atMillis))
             .flatMap(List::stream)
-            .anyMatch(it -> end.beginMillis() <= it.endMillis() + AllowedDelays.RETURN_MILLIS)
+            .anyMatch(it -> end.beginMillis() <= returnedMillis(history, it))
         && events.stream().allMatch(it -> isLostInCrash(history, it));
+  }
+
+  /** Returns when clients have had the time to return after a fault, without a further one. */
+  private static long returnedMillis(History history, History.Outage fault) {
+    long millis = fault.endMillis() + AllowedDelays.RETURN_MILLIS;
+    return history.outages(fault.endMillis(), millis).stream()
+        .filter(next -> next.disruptsNodes() && next.endMillis() > fault.endMillis())
+        .mapToLong(next -> returnedMillis(history, next))
+        .reduce(millis, Math::max);
   }
 
   /** True if a node told a receiver something with a full disk, and crashed before it had room. */
