@@ -915,7 +915,11 @@ public final class AlertTable {
                 || nowMillis - entry.steadyAtMillis >= waitMillis(entry.hasRelapsed, steadyMillis));
     boolean isGivenUp =
         entry.unlistedAtMillis != 0 && nowMillis - entry.unlistedAtMillis >= UNLISTED_MILLIS_MAX;
-    if (!present.isPartial() && (isSteady || isGivenUp)) {
+    // Its silence may yet turn out to be an outage.
+    boolean isSilentAgain =
+        entry.awaitsSteadyClient()
+            && present.clients.watched().get(entry.subject) == Health.UNCERTAIN;
+    if (!present.isPartial() && ((isSteady && !isSilentAgain) || isGivenUp)) {
       if (isGivenUp) {
         entry.ending = Ending.GIVEN_UP;
       } else if (!entry.kind.isAboutClients()) {
