@@ -3,6 +3,7 @@ package io.phial.node.events;
 import static io.phial.common.Nanos.MILLI;
 
 import io.phial.Verdict;
+import io.phial.common.Nanos;
 import io.phial.core.health.HealthEvaluator;
 import io.phial.core.owner.Owner;
 import io.phial.core.placement.Slots;
@@ -300,6 +301,10 @@ public final class EventService {
               + "; the previous verdict came from a node that knew less";
       Evidence evidence =
           last != null && last.verdict() == verdict ? last.evidence() : usualEvidence(verdict);
+      // It may have been down since its last beat, which is before any suspicion.
+      boolean isSilent = verdict == Verdict.DEAD && evidence == Evidence.SILENCE;
+      long knownMillis =
+          isSilent ? nowMillis - client.silenceNanos() / Nanos.MILLI : DOUBTED_SINCE_MILLIS;
       offer(
           new VerdictEvent(
                   nowMillis,
@@ -312,7 +317,10 @@ public final class EventService {
                   client.spec().incarnation())
               .withBasis(
                   new VerdictEvent.Basis(
-                      evidence, client.spec().preferences().viaBroker(), DOUBTED_SINCE_MILLIS, 0)),
+                      evidence,
+                      client.spec().preferences().viaBroker(),
+                      knownMillis,
+                      isSilent ? nowMillis : 0)),
           owner.isPartial(row));
     }
   }
