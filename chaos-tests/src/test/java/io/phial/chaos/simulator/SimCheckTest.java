@@ -59,6 +59,11 @@ class SimCheckTest {
         "--seed 4515", // a goodbye at nodes that have started with their clocks behind
         "--seed 4649", // the end of an alert, and a restart with a clock a day ahead
         "--seed 1479", // an announced silence, a step of all clocks and a takeover
+        "--seed 79", // a site that fails while no node calls it, and then changes its owner
+        "--seed 201", // the same, after a single failure long before
+        "--seed 100007", // failed checks that wait in a paused node
+        "--seed 100008", // a client that falls silent just before its alert would close
+        "--seed 100031", // a suspicion on one side of a partition, and the DEAD on the other
         "--seed 93", // a DEAD device that returns while the broker is away
         "--seeds 5 --nodes 1 --clients steady --faults pauses",
         "--seeds 5 --nodes 2 --overlap 3 --clients steady --faults freeze"

@@ -109,8 +109,12 @@ public final class CheckTable {
     return byId.isEmpty() ? null : byId.get(clients.id(row));
   }
 
-  /** Adds the result of one probe, whose call began at an instant. An empty problem is a pass. */
-  public void add(int row, String problem, long atNanos) {
+  /**
+   * Adds the result of one probe, whose call began at an instant. An empty problem is a pass.
+   *
+   * @param gapNanos for how long calls were missing before this one
+   */
+  public void add(int row, String problem, long atNanos, long gapNanos) {
     Entry entry = entry(row);
     if (entry != null || !problem.isEmpty()) {
       int periodMillis = (int) (clients.intervalNanos(row) / MILLI);
@@ -122,7 +126,7 @@ public final class CheckTable {
       if (entry != null) {
         endLastFailure(clients.id(row), entry, atNanos);
       }
-      update(row, before.after(cut(row, problem)), 1, atNanos);
+      update(row, before.after(cut(row, problem)), 1, atNanos).window.onGap(gapNanos);
     }
   }
 
@@ -140,14 +144,14 @@ public final class CheckTable {
         && !entry.unflushedMillis.isEmpty()) {
       List<Long> last = List.of(entry.unflushedMillis.remove(entry.unflushedMillis.size() - 1));
       var shortened = new CheckResults(0, 0, (int) Math.max(1, millis), known.cause());
-      history.accept(id, new SavedChecks(shortened, 0, 0, false, last));
+      history.accept(id, new SavedChecks(shortened, 0, 0, 0, false, last));
       unsaved.add(id);
     }
     entry.countedMillis = 0;
   }
 
   /** Takes the results that a service has reported itself, unless they are old. */
-  public void put(int row, CheckResults told, long atNanos) {
+  public void put(int row, CheckResults told, long atNanos, long waitedNanos) {
     Entry entry = entry(row);
     boolean isNext = entry != null && entry.incarnation == clients.incarnation(row);
     long added = told.count() - (entry != null && isNext ? entry.count : 0);
@@ -155,7 +159,9 @@ public final class CheckTable {
       var results =
           new CheckResults(
               told.count(), told.failed(), told.periodMillis(), cut(row, told.cause()));
-      update(row, results, (int) Math.min(added, Long.SIZE), atNanos).window.onRegularResults();
+      update(row, results, (int) Math.min(added, Long.SIZE), atNanos)
+          .window
+          .onRegularResults(waitedNanos);
     }
   }
 
@@ -316,6 +322,7 @@ public final class CheckTable {
         new CheckResults(entry.count, results.failed(), results.periodMillis(), results.cause()),
         clock.epochMillisAt(entry.window.atNanos()),
         entry.window.isFailing() ? clock.epochMillisAt(entry.window.failingSinceNanos()) : 0,
+        entry.window.gapNanos() / MILLI,
         entry.window.keepsFailing(),
         List.copyOf(entry.unflushedMillis));
   }
@@ -333,6 +340,7 @@ public final class CheckTable {
             clock.nowNanos() - ClientRecord.nanosSince(saved.atMillis(), nowEpochMillis),
             clock.nowNanos() - ClientRecord.nanosSince(saved.failingSinceMillis(), nowEpochMillis),
             saved.keepsFailing());
+    window.onGap(saved.gapMillis() * MILLI);
     Entry entry = new Entry(window, clients.incarnation(row));
     entry.unflushedMillis.addAll(saved.unflushedMillis());
     if (!window.isFailing() && clients.lastArrivalNanos(row) - clock.nowNanos() <= 0) {

@@ -13,6 +13,10 @@ public final class CheckWindow {
   private CheckResults results;
   private long atNanos;
   private long failingSinceNanos;
+
+  /** Negative until it is known for the present failures in a row. */
+  private long gapNanos = -1;
+
   private boolean keepsFailing;
   private String summary = "";
   private long summaryCount;
@@ -31,15 +35,31 @@ public final class CheckWindow {
     long sinceNanos = latestNanos - (inARow - 1L) * next.periodMillis() * MILLI;
     boolean goesOn = isFailing() && added > 0 && inARow >= Math.min(added + 1, Long.SIZE);
     failingSinceNanos = goesOn ? failingSinceNanos : sinceNanos;
+    gapNanos = goesOn ? gapNanos : -1;
     results = next;
     atNanos = latestNanos;
     keepsFailing = next.keepsFailing(keepsFailing);
   }
 
   /** Notes that the checks keep their period. Their results can be read late, but never early. */
-  void onRegularResults() {
+  void onRegularResults(long waitedNanos) {
     long sinceNanos = atNanos - (results.failuresInARow() - 1L) * results.periodMillis() * MILLI;
+    long earliestNanos = sinceNanos - waitedNanos;
+    if (gapNanos >= 0) {
+      earliestNanos = Nanos.later(earliestNanos, failingSinceNanos - gapNanos);
+    }
     failingSinceNanos = Nanos.earlier(failingSinceNanos, sinceNanos);
+    gapNanos = Math.max(0, failingSinceNanos - earliestNanos);
+  }
+
+  /** Notes for how long there was no check before the latest, if that one began the failures. */
+  void onGap(long nanos) {
+    gapNanos = gapNanos < 0 ? nanos : gapNanos;
+  }
+
+  /** Returns how long before {@link #failingSinceNanos} the service may have begun to fail. */
+  public long gapNanos() {
+    return Math.max(0, gapNanos);
   }
 
   /**

@@ -51,7 +51,7 @@ final class ThirdPartyReportHandler extends ReportHandler {
     }
     CheckWindow window = shard.checks().of(row);
     boolean wasDown = shard.verdict(row) == Verdict.DEAD && window != null && window.isFailing();
-    shard.onChecks(row, checks.results(), delivery.readNanos(), nowNanos);
+    shard.onChecks(row, checks.results(), delivery.readNanos(), delivery.waitedNanos(), nowNanos);
     if (wasDown && window != null && !window.isFailing()) {
       // The first beat on a new connection may only precede a repeated failure. A pass does not.
       shard.onLateBeat(row, -1, Math.max(0, nowNanos - delivery.readNanos()), nowNanos);

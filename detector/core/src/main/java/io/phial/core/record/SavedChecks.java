@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param atMillis when the latest of the results began
  * @param failingSinceMillis when the first of the present failures in a row began
+ * @param gapMillis how much earlier they may have begun, because results were missing or late
  * @param unflushedMillis when the failed checks began that the history does not have yet. They
  *     count against the availability all the same.
  */
@@ -27,6 +28,7 @@ public record SavedChecks(
     CheckResults results,
     long atMillis,
     long failingSinceMillis,
+    long gapMillis,
     boolean keepsFailing,
     List<Long> unflushedMillis) {
   /** A longer cause is cut. */
@@ -38,7 +40,7 @@ public record SavedChecks(
   /** It gets fewer once the first of them is this old, so no row covers a longer time. */
   public static final long UNFLUSHED_MILLIS_MAX = Nanos.HOUR / Nanos.MILLI;
 
-  static final int BYTES_MAX = 64 + 3 * CAUSE_CHARS_MAX + 10 * UNFLUSHED_MAX;
+  static final int BYTES_MAX = 74 + 3 * CAUSE_CHARS_MAX + 10 * UNFLUSHED_MAX;
 
   /**
    * Shorter checks are added up to this length, which bounds the rows that one client can cause.
@@ -60,6 +62,7 @@ public record SavedChecks(
     writeNumber(checks.results.periodMillis(), out.putLong(checks.results.failed()));
     WirePrimitives.writeString(checks.results.cause(), out);
     out.putLong(checks.atMillis).putLong(checks.failingSinceMillis);
+    writeNumber(checks.gapMillis, out);
     out.put((byte) (checks.keepsFailing ? 1 : 0));
     checks.unflushedMillis.forEach(millis -> writeNumber(Math.max(0, millis), out));
     return Arrays.copyOf(out.array(), out.position());
@@ -77,12 +80,14 @@ public record SavedChecks(
             WirePrimitives.readString(in));
     long atMillis = in.getLong();
     long failingSinceMillis = in.getLong();
+    long gapMillis = readNumber(in, Long.MAX_VALUE / Nanos.MILLI);
     boolean keepsFailing = in.get() != 0;
     List<Long> unflushed = new ArrayList<>();
     while (in.hasRemaining()) {
       unflushed.add(readNumber(in, Long.MAX_VALUE));
     }
     LastVerdictCodec.atMost("failed checks", unflushed.size(), UNFLUSHED_MAX);
-    return new SavedChecks(results, atMillis, failingSinceMillis, keepsFailing, unflushed);
+    return new SavedChecks(
+        results, atMillis, failingSinceMillis, gapMillis, keepsFailing, unflushed);
   }
 }

@@ -606,7 +606,7 @@ final class ClientJudge {
           probe == null
               ? window.failingSinceNanos()
               : Nanos.later(window.failingSinceNanos(), probe.blindUntilNanos);
-      return new Onset(sinceNanos - (probe == null ? 0 : probe.gapNanos), sinceNanos);
+      return new Onset(sinceNanos - window.gapNanos(), sinceNanos);
     } else if (probe != null && probe.isBlind()) {
       return new Onset(to == Verdict.UNKNOWN ? missedNanos : probe.blindSinceNanos, nowNanos);
     } else if ((to == Verdict.ALIVE || to == Verdict.LEFT) && !isJob(row)) {

@@ -98,8 +98,9 @@ public final class ProbeResultHandler {
     boolean isUnproven = isNew || judge.agentChecks().neverAnswered(row);
     boolean isMade = result.outcome() != ProbeResult.Outcome.NOT_MADE;
     if (isMade) {
-      noteGap(row, result.outcome() != ProbeResult.Outcome.PASSED, beganNanos);
-      judge.checks().add(row, result.cause(), beganNanos);
+      long gapNanos = gapNanos(row, beganNanos);
+      Objects.requireNonNull(clients.probe(row)).gapNanos = gapNanos;
+      judge.checks().add(row, result.cause(), beganNanos, gapNanos);
       judge.clearSilenceState(row);
       if (result.outcome() == ProbeResult.Outcome.PASSED) {
         beats.observe(row, false);
@@ -130,16 +131,13 @@ public final class ProbeResultHandler {
   }
 
   /** A result that differs from the last one may have been true ever since the calls stopped. */
-  private void noteGap(int row, boolean isFailing, long beganNanos) {
-    CheckWindow window = judge.checks().of(row);
-    if (isFailing != (window != null && window.isFailing())) {
-      long intervalNanos = clients.intervalNanos(row);
-      // A record may be much older than the last call of the previous owner.
-      long fromNanos =
-          Nanos.later(
-              clients.lastArrivalNanos(row) + intervalNanos, judge.blind().startBefore(beganNanos));
-      Objects.requireNonNull(clients.probe(row)).gapNanos = Math.max(0, beganNanos - fromNanos);
-    }
+  private long gapNanos(int row, long beganNanos) {
+    // A record may be much older than the last call of the previous owner.
+    long fromNanos =
+        Nanos.later(
+            clients.lastArrivalNanos(row) + clients.intervalNanos(row),
+            judge.blind().startBefore(beganNanos));
+    return Math.max(0, beganNanos - fromNanos);
   }
 
   private void onPassed(int row, boolean isFirst) {

@@ -11,7 +11,7 @@ final class ProbeState {
   /** When the last trouble ended, or long ago. */
   long blindUntilNanos;
 
-  /** For how long calls were missing when its results last changed. */
+  /** For how long calls were missing before its last result. */
   long gapNanos;
 
   ProbeState(long nowNanos) {

@@ -164,11 +164,17 @@ public final class Shard {
     registrations.probeFailed(spec, check);
   }
 
-  /** Records the results of a service's own checks, of which the latest was at an instant. */
-  public void onChecks(int row, CheckResults results, long atNanos, long nowNanos) {
+  /**
+   * Records the results of a service's own checks, which were read at an instant.
+   *
+   * @param waitedNanos how much earlier the service may have sent them
+   */
+  public void onChecks(
+      int row, CheckResults results, long atNanos, long waitedNanos, long nowNanos) {
     storage.check(row);
     clock.input(nowNanos);
-    judge.checks().put(row, results, atNanos);
+    long blindNanos = atNanos - judge.blind().startBefore(atNanos);
+    judge.checks().put(row, results, atNanos, Math.max(waitedNanos, blindNanos));
   }
 
   /** Returns the failed checks of the services. */

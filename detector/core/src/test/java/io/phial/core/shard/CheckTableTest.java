@@ -12,7 +12,7 @@ class CheckTableTest {
   private SavedChecks failHalf(String id) {
     int row = f.register(ShardFixture.tcp(id, false, 10_000_000_000L));
     var results = new CheckResults(64, 0x2AAA_AAAA_AAAA_AAAAL, 10_000, "x".repeat(100));
-    f.shard.onChecks(row, results, f.now, f.now);
+    f.shard.onChecks(row, results, f.now, 0, f.now);
     return f.shard.checks().saved(row);
   }
 

@@ -116,7 +116,7 @@ class AvailabilityTest {
     String details =
         JsonObject.of("since", 10, "intervalMs", 5, "afterMs", List.of(0, 10, 15, 62)).encode();
     Row listed = new Row(1, 1, 0, 0, 0, 20, "n1", new Row.Text("checks", "web", "", details));
-    var rest = new SavedChecks(CheckResults.none(100), 0, 0, false, List.of(20L, 95L));
+    var rest = new SavedChecks(CheckResults.none(100), 0, 0, 0, false, List.of(20L, 95L));
     var timeline =
         new Timeline(steps("0 ALIVE", "75 DEAD 0 70", "90 ALIVE"), List.of(listed), rest);
 

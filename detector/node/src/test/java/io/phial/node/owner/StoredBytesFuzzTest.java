@@ -45,7 +45,7 @@ class StoredBytesFuzzTest {
           -1,
           0,
           ClientRecord.NO_LOG,
-          new SavedChecks(CheckResults.none(1_000).after("503"), 5, 4, true, List.of(3L, 4L)),
+          new SavedChecks(CheckResults.none(1_000).after("503"), 5, 4, 1, true, List.of(3L, 4L)),
           0);
 
   @Property(tries = 10_000)
