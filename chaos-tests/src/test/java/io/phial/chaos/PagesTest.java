@@ -64,6 +64,13 @@ class PagesTest {
   }
 
   @Test
+  void shouldListEveryPageInTheIndex() throws IOException {
+    Path index = Path.of("../docs/README.md");
+    assertThat(LINK.matcher(Files.readString(index)).results().map(link -> index.resolveSibling(link.group(1))))
+        .containsAll(pages().stream().filter(page -> !page.equals(index)).toList());
+  }
+
+  @Test
   void shouldNameOnlyCodeThatExistsInTheArchitecture() throws IOException {
     List<Path> sources = new ArrayList<>();
     try (Stream<Path> modules = Files.list(Path.of("../detector"))) {
