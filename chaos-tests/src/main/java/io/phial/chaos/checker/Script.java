@@ -88,30 +88,30 @@ public record Script(
   }
 
   /**
-   * Returns a round of a soak. It has one fault of the nodes at most, and never restarts the first
-   * node, which would hide a leak.
+   * Returns a round of a soak. It never restarts the first node, which would hide a leak.
    *
    * @param suffix for all ids, so that a table which never forgets one grows
    */
   public Script asRound(String suffix) {
-    List<NodeFault> one =
+    List<NodeFault> moved =
         faults.values().stream()
-            .limit(1)
             .map(
                 it ->
                     new NodeFault(
                         it.kind(),
                         it.kind().isRestart() ? Math.max(1, it.node()) : it.node(),
                         it.peer(),
-                        plan.durationMillis() / 3,
+                        it.atMillis(),
                         it.lastsMillis()))
             .toList();
     return new Script(
         plan,
-        named("f", one),
+        named("f", moved),
         absences,
         stories.stream().map(story -> story.withSuffix(suffix)).toList(),
         operated.stream().map(id -> id + suffix).toList(),
-        List.of());
+        sites.stream()
+            .map(it -> new Site(it.id() + suffix, it.isProbed(), it.intervalMillis(), it.phases()))
+            .toList());
   }
 }

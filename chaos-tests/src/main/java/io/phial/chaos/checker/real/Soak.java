@@ -6,6 +6,7 @@ import io.phial.chaos.checker.Checker;
 import io.phial.chaos.checker.History;
 import io.phial.chaos.checker.NodeFault.Kind;
 import io.phial.chaos.checker.Notification;
+import io.phial.chaos.checker.Operator;
 import io.phial.chaos.checker.Plan;
 import io.phial.chaos.checker.Result;
 import io.phial.chaos.checker.Script;
@@ -20,11 +21,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Random;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -40,6 +39,8 @@ final class Soak implements AutoCloseable {
 
   private static final long STORIES_MILLIS = 120_000;
   private static final long GAP_MILLIS = 500;
+  private static final long FREEZE_MILLIS = 40_000;
+  private static final int ROUNDS_PER_BROKER_FAULT = 4;
 
   private static final Duration CALM_LIMIT = Duration.ofMinutes(5);
 
@@ -55,19 +56,26 @@ final class Soak implements AutoCloseable {
   final List<String> findings = new CopyOnWriteArrayList<>();
   final List<String> gaps = new CopyOnWriteArrayList<>();
 
+  private final Cluster cluster;
   private final Path directory;
+  private final Path agentJar;
+  private final Path tokenFile;
+  private final String host;
   private final PrintWriter out;
   private final ReceiverServer receivers;
   private final @Nullable Mosquitto broker;
   private final NodeProcesses nodes;
-  private final ProbedServer probed;
   private final ResourceCurves curves = new ResourceCurves();
   private volatile Consumer<String> output = line -> {};
+  private volatile int round;
 
-  Soak(Cluster cluster, Path directory, PrintWriter out) throws IOException {
+  Soak(Cluster cluster, Path directory, Path agentJar, PrintWriter out) throws IOException {
+    this.cluster = cluster;
+    this.agentJar = agentJar;
     this.directory = directory;
     this.out = out;
-    String host = CheckCommand.ownAddress(cluster);
+    tokenFile = directory.resolve("clients.token");
+    host = CheckCommand.ownAddress(cluster);
     receivers = new ReceiverServer(host, new History(false));
     List<String> settings = new ArrayList<>(SETTINGS);
     settings.addAll(receivers.nodeSettings(directory));
@@ -80,88 +88,132 @@ final class Soak implements AutoCloseable {
           "Leaving out the broker and its devices, because there is no " + Mosquitto.PROGRAM);
     }
     nodes = new NodeProcesses(cluster, directory, null, settings);
-    probed = new ProbedServer(host, nodes);
   }
 
   /** Plays until the time is up or the cluster has failed, and at least one round. */
   void play(long seed, Duration duration, Set<Kind> kinds)
       throws IOException, InterruptedException {
     nodes.protect();
+    Files.writeString(tokenFile, nodes.token("processes"));
     if (broker != null) {
       broker.start();
     }
     if (!nodes.start(line -> output.accept(line))) {
       throw new IOException("the nodes did not form a cluster");
     }
-    List<Kind> faults = new ArrayList<>(new TreeSet<>(kinds));
-    Collections.shuffle(faults, new Random(seed));
     long startNanos = System.nanoTime();
     try (WebUiReader reader =
-        new WebUiReader(nodes.all().get(0), nodes.token("reader"), findings::add)) {
-      int round = 0;
-      do {
-        // After each of the nodes' faults has had its turn, the broker has one.
-        int turn = round++ % (faults.size() + 1);
-        boolean isOfBroker = turn == faults.size();
-        var mix =
-            isOfBroker
-                ? new Plan.Faults(Set.of(), Set.of(BrokerFault.values()), 1)
-                : new Plan.Faults(Set.of(faults.get(turn)), Set.of(), 1);
-        playRound(
-            round,
-            new Plan(
-                seed * 1_000 + round, STORIES_MILLIS, NODES, mix, Plan.Clients.all(GAP_MILLIS)));
-        if (reader.takeAnswers() == 0) {
-          findings.add("round " + round + ": the page's reader got no answer");
+        new WebUiReader(nodes.all().get(0), nodes.token("reader"), this::onFinding)) {
+      for (int next = 1; next == 1 || System.nanoTime() - startNanos < duration.toNanos(); next++) {
+        if (!nodes.awaitWhole(nodes.regular())) {
+          throw new IOException("the cluster is not whole");
         }
-        cleanUp();
-        out.println(curves.measure((System.nanoTime() - startNanos) / 60e9, nodes));
-        Files.writeString(directory.resolve("soak.svg"), curves.svg());
-      } while (System.nanoTime() - startNanos < duration.toNanos());
+        round = next;
+        out.println("\nround " + round);
+        attempt(() -> playRound(plan(seed, kinds)));
+        if (reader.takeAnswers() == 0) {
+          onFinding("the page's reader got no answer");
+        }
+        attempt(this::cleanUp);
+        attempt(
+            () -> {
+              out.println(curves.measure((System.nanoTime() - startNanos) / 60e9, nodes));
+              Files.writeString(directory.resolve("soak.svg"), curves.svg());
+            });
+      }
     } catch (IOException e) {
-      findings.add("the soak could not go on: " + e.getMessage());
+      onFinding("the soak could not go on: " + e.getMessage());
     }
     curves.judge(findings::add, gaps::add);
   }
 
-  private void playRound(int round, Plan plan) throws IOException, InterruptedException {
-    String name = "round " + round;
-    out.println("\n" + name);
+  private void attempt(ProcessBackend.Chore step) throws InterruptedException {
+    try {
+      step.run();
+    } catch (IOException | RuntimeException e) {
+      onFinding("a step failed: " + e);
+      e.printStackTrace(out);
+    }
+  }
+
+  private void onFinding(String text) {
+    findings.add("round " + round + ": " + text);
+    out.println("finding: round " + round + ": " + text);
+  }
+
+  private void onGap(String why) {
+    gaps.add("round " + round + ": " + why);
+    out.println("not checked: round " + round + ": " + why);
+  }
+
+  private Plan plan(long seed, Set<Kind> kinds) {
+    Set<BrokerFault> ofBroker =
+        round % ROUNDS_PER_BROKER_FAULT == 0 ? Set.of(BrokerFault.values()) : Set.of();
+    var faults = new Plan.Faults(kinds, ofBroker, 2 + round % (Plan.OVERLAP_MAX - 1));
+    return new Plan(
+        seed * 1_000 + round, STORIES_MILLIS, NODES, faults, Plan.Clients.all(GAP_MILLIS));
+  }
+
+  private void playRound(Plan plan) throws IOException, InterruptedException {
     History history = new History(false);
     if (round > 1) {
       history.followFaults();
     }
-    String suffix = "r" + round;
-    probed.begin(suffix, STORIES_MILLIS / 2);
-    try (ProcessBackend backend = new ProcessBackend(nodes, broker, history, out)) {
-      output =
-          line -> {
-            backend.onOutput(line);
-            probed.onOutput(line);
-          };
+    try (AgentProcess steady = startAgent("steady");
+        AgentProcess thawed = startAgent("thawed");
+        AgentProcess frozen = startAgent("frozen");
+        ProcessBackend backend = new ProcessBackend(nodes, broker, history, out)) {
+      List<AgentProcess> agents = List.of(steady, thawed, frozen);
+      for (AgentProcess agent : agents) {
+        agent.expect("ALIVE", this::onFinding);
+      }
+      backend.serveSites(host);
+      output = backend::onOutput;
       receivers.time(backend::nowMillis);
       receivers.use(history);
-      backend.playOnRunningNodes(Script.of(plan).asRound(suffix), 0);
-      Result result = Checker.check(history);
-      probed.check().forEach(wrong -> findings.add(name + ": " + wrong));
-      result.findings().forEach(finding -> findings.add(name + ": " + finding));
-      result.gaps().forEach(why -> gaps.add(name + ": " + why));
-      out.println(result.details() + result.findings().size() + " findings");
-      Files.writeString(
-          directory.resolve("round-" + round + ".txt"),
-          String.join(
-              "\n", result.details(), result.summary(), result.messages(), result.traces()));
+      long freezeMillis =
+          new SplittableRandom(plan.seed()).nextLong(20_000, STORIES_MILLIS - FREEZE_MILLIS);
+      backend.later(freezeMillis, () -> thawed.freeze(backend));
+      backend.later(freezeMillis + FREEZE_MILLIS, () -> thawed.thaw(backend));
+      backend.later(STORIES_MILLIS - freezeMillis, () -> frozen.freeze(backend));
+      backend.playOnRunningNodes(Script.of(plan).asRound("r" + round), 0);
+      check(history, agents);
       receivers.use(new History(false));
-      // The clients stop next, which is no news.
+      // The clients stop soon, which is no news.
       call("PUT", "/v1/mutes/ID?for=1h", List.of("*"));
+      // A storm leaves larger tables and files behind, so each measurement must follow one. During
+      // the faults, its events would displace those that the checker reads.
+      var storm = new RegistrationStorm(nodes, history, "storm" + round + "/");
+      out.println(storm.play(cluster, tokenFile, this::onFinding));
     }
+  }
+
+  /** The operator's prefix is muted, so the checker's receivers hear nothing of the agents. */
+  private AgentProcess startAgent(String name) throws IOException {
+    String id = Operator.PREFIX + "agent-" + name + round;
+    return new AgentProcess(cluster, nodes, agentJar, tokenFile, id);
+  }
+
+  private void check(History history, List<AgentProcess> agents)
+      throws IOException, InterruptedException {
+    Result result = Checker.check(history);
+    out.println(result.details() + result.findings().size() + " findings of the checker");
+    result.findings().forEach(finding -> onFinding(finding.toString()));
+    result.gaps().forEach(this::onGap);
+    List<String> report =
+        new ArrayList<>(
+            List.of(result.details(), result.summary(), result.messages(), result.traces()));
+    for (AgentProcess agent : agents) {
+      agent.check(history, this::onFinding);
+      report.add(agent.trace(history));
+    }
+    Files.write(directory.resolve("round-" + round + ".txt"), report);
   }
 
   private void cleanUp() throws IOException, InterruptedException {
     Member node = nodes.all().get(0);
     if (!Poll.until(CALM_LIMIT, this::forgetAll)) {
-      throw new IOException(
-          "clients or alerts stay after all was forgotten: " + nodes.get(node, "/v1/alerts"));
+      onFinding("clients or alerts stay after all was forgotten: " + nodes.get(node, "/v1/alerts"));
     }
     Thread.sleep(LAST_MESSAGE_MILLIS);
     call("DELETE", "/v1/mutes/ID", ids(nodes.ask(node, "/v1/mutes").path("mutes")));
@@ -221,7 +273,6 @@ final class Soak implements AutoCloseable {
 
   @Override
   public void close() {
-    probed.close();
     receivers.close();
     if (broker != null) {
       broker.close();

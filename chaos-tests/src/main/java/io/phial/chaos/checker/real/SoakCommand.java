@@ -28,7 +28,8 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     description = {
       "Plays rounds of the checker against three nodes with access control and short retentions.",
-      "Each round takes about four minutes, and has new clients, jobs and probes, and one fault.",
+      "Each round takes about five minutes. It has new clients, jobs, probes and agents,"
+          + " overlapping faults, and a storm of registrations.",
       "Plots what the nodes hold after each round. Needs Linux, a JDK and openssl."
     },
     exitCodeListHeading = "Exit codes:%n",
@@ -73,6 +74,12 @@ public final class SoakCommand implements Callable<Integer> {
       description = "Where to create the run's directory (default: the temporary directory).")
   private Path logs = Path.of(System.getProperty("java.io.tmpdir"));
 
+  @Option(
+      names = "--agent-jar",
+      paramLabel = "FILE",
+      description = "The agent (default: ${DEFAULT-VALUE}).")
+  private Path agentJar = Path.of("detector/agent/target/phial-agent.jar");
+
   @Option(names = "--in-own-network", hidden = true)
   private boolean isInOwnNetwork;
 
@@ -83,6 +90,10 @@ public final class SoakCommand implements Callable<Integer> {
       throw new ParameterException(
           command.commandLine(),
           "--duration must be at most 20h, was " + duration.toMinutes() + "m");
+    }
+    if (!Files.isRegularFile(agentJar)) {
+      throw new ParameterException(
+          command.commandLine(), "--agent-jar must be a file, was " + agentJar);
     }
     PrintWriter out = new PrintWriter(command.commandLine().getOut(), true);
     try {
@@ -101,8 +112,9 @@ public final class SoakCommand implements Callable<Integer> {
       out.println("logs and soak.svg in " + directory);
       Isolation isolation = isInOwnNetwork ? Isolation.NAMESPACES : Isolation.PROCESSES;
       try (Cluster cluster = Cluster.open(Soak.NODES + 1, "n", isolation, directory);
-          Soak soak = new Soak(cluster, directory, out)) {
+          Soak soak = new Soak(cluster, directory, agentJar, out)) {
         soak.play(seed, duration, faults);
+        out.println("\nall rounds");
         soak.findings.forEach(finding -> out.println("finding: " + finding));
         soak.gaps.forEach(why -> out.println("not checked: " + why));
         if (!soak.findings.isEmpty()) {
