@@ -181,6 +181,13 @@
           <exclude>**/version.properties</exclude>
         </excludes>
       </resource>
+      <resource>
+        <directory>../../docs/guides</directory>
+        <targetPath>io/phial/node/api/page</targetPath>
+        <includes>
+          <include>runbook.md</include>
+        </includes>
+      </resource>
     </resources>
     <plugins>
       <plugin>

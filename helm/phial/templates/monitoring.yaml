@@ -2,7 +2,8 @@
 {{- $name := include "phial.fullname" . }}
 {{- $scope := printf "job=%q, namespace=%q" $name .Release.Namespace }}
 {{- if .Values.prometheusRule.enabled }}
-{{- $file := .Files.Get "monitoring/alerts.yaml" | replace `job="phial"` $scope | fromYaml }}
+{{- $page := get .Values.node.config "http.public-url" | default "http://localhost:8080" | trimSuffix "/" }}
+{{- $file := .Files.Get "monitoring/alerts.yaml" | replace `job="phial"` $scope | replace "http://localhost:8080" $page | fromYaml }}
 {{- $rules := dict }}
 {{- range (first $file.groups).rules }}
 {{- $_ := set $rules .alert . }}

@@ -150,6 +150,13 @@ class ChartTest {
   }
 
   @Test
+  void shouldLinkTheRulesToTheRunbookAtThePublicUrl() throws IOException {
+    String values =
+        "{prometheusRule: {enabled: true}, node: {config: {http.public-url: 'https://a/b/'}}}";
+    assertThat(charts.nodes(values)).contains("runbook_url: https://a/b/runbook#a-node-is-lost");
+  }
+
+  @Test
   void shouldGiveEachReleaseItsOwnDashboard() throws IOException {
     JsonNode one = dashboard("ns");
     JsonNode other = dashboard("other");

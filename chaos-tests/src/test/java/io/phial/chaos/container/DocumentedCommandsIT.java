@@ -46,6 +46,14 @@ class DocumentedCommandsIT {
   private static final Pattern BLOCK =
       Pattern.compile("```sh\n(.*?)```\n(?:<!-- ([a-z ]+): ([^\n]*) -->)?", Pattern.DOTALL);
 
+  /** The reader of the runbook already has a node, so that page starts none. */
+  private static final String RUNNING_NODE =
+      """
+      python3 docs/examples/chat.py >chat.log &
+      phial node --id n1 --alert-to http://127.0.0.1:9200/ 2>node.log &
+      expect 'curl -fs localhost:8080/readyz localhost:8080/runbook' '<h1>'
+      """;
+
   @TempDir private Path dir;
 
   static List<String> pages() throws IOException {
@@ -131,7 +139,11 @@ class DocumentedCommandsIT {
             .map(DocumentedCommandsIT::step)
             .toList();
     assertThat(steps).as("commands in " + page).isNotEmpty();
-    String script = String.join("\n", steps) + "\n" + checks;
+    String script =
+        (page.endsWith("runbook.md") ? RUNNING_NODE : "")
+            + String.join("\n", steps)
+            + "\n"
+            + checks;
     assumeRunnable(script);
     Files.writeString(
         dir.resolve("page.sh"),

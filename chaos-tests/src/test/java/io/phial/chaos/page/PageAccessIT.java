@@ -129,6 +129,28 @@ class PageAccessIT {
   }
 
   @Test
+  void shouldOpenTheRunbookAtTheSectionOfAnAlertWithoutSigningIn(@TempDir Path dir)
+      throws Exception {
+    Path keys = Files.writeString(dir.resolve("jwks.json"), ISSUER.jwks());
+    browser.open(start("auth.jwks", keys.toString()));
+    browser.run(
+        """
+        const headers = { authorization: `Bearer ${arguments[0]}` };
+        await fetch("/v1/clients/_kubernetes%2Fcontroller/beat?interval=500ms&grace=1s", { method: "PUT", headers });
+        """,
+        token(VALID));
+    signIn(token(VALID, "*"));
+    browser.await("[data-alert] .notes a", "Runbook");
+    String link = (String) browser.run("return document.querySelector('.notes a').href");
+
+    browser.deleteCookies();
+    browser.open(link);
+
+    browser.await("section:has(:target) h2", "Kubernetes is not watched");
+    assertThat(browser.inspect("runbook")).isEmpty();
+  }
+
+  @Test
   void shouldMuteOnlyWhatTheTokenMayExpect(@TempDir Path dir) throws Exception {
     Path keys = Files.writeString(dir.resolve("jwks.json"), ISSUER.jwks());
     browser.open(start("auth.jwks", keys.toString()));

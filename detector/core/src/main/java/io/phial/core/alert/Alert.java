@@ -1,5 +1,6 @@
 package io.phial.core.alert;
 
+import io.phial.core.blind.BlindCause;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -45,6 +46,8 @@ public record Alert(
   // The beginnings of keys.
   static final String GROUP = "group:";
   static final String NODE = "node:";
+  static final String PROBLEM = "problem:";
+  static final String BLINDNESS = "blind:";
 
   /** What an alert is about. */
   public enum Kind {
@@ -205,6 +208,17 @@ public record Alert(
   /** Returns whether the alert has not closed yet. */
   public boolean isOpen() {
     return closedAtMillis == 0;
+  }
+
+  /**
+   * Returns the name of its {@link NodeProblem.Cause} or {@link BlindCause}, or "" if it is not
+   * about Phial. A lost node has {@code NODE_LOST}.
+   */
+  public String ownCause() {
+    if (key.startsWith(PROBLEM) || key.startsWith(BLINDNESS)) {
+      return key.substring(key.lastIndexOf(':') + 1);
+    }
+    return key.startsWith(NODE) ? BlindCause.NODE_LOST.name() : "";
   }
 
   /** Returns whether it is a node's report about itself, which holds on any side of a partition. */

@@ -409,7 +409,7 @@ public record HealthSurvey(
 
   private static Condition problem(
       String node, NodeProblem.Cause cause, int count, String reason, long pendingMillis) {
-    String key = "problem:" + node + ":" + cause;
+    String key = Alert.PROBLEM + node + ":" + cause;
     return new Condition(key, Kind.PHIAL, node, count, reason, pendingMillis);
   }
 
@@ -470,7 +470,7 @@ public record HealthSurvey(
     List<Alert.Member> overdue = new ArrayList<>();
     blind.overdue().forEach(one -> overdue.add(0, new Alert.Member(one.id(), "is overdue")));
     return new Condition(
-        "blind:" + cause,
+        Alert.BLINDNESS + cause,
         Kind.BLIND,
         subject,
         blind.postponed(),

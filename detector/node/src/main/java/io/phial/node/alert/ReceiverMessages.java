@@ -7,6 +7,7 @@ import io.phial.core.alert.AlertTable;
 import io.phial.core.alert.Incident;
 import io.phial.core.alert.NotificationScheduler.Notification;
 import io.phial.core.alert.NotificationScheduler.Update;
+import io.phial.node.api.Runbook;
 import io.phial.node.config.AlertAnnotations;
 import io.phial.node.config.AlertReceiver.Format;
 import io.phial.protocol.ClientIds;
@@ -213,7 +214,7 @@ record ReceiverMessages(
                 "summary", inert(title(alert) + ": " + alert.reason() + members), "link", link)
             .put("reason", inert(alert.reason()))
             .put("description", inert(notes.apply(alert).description()))
-            .put("runbook_url", runbook(notes.apply(alert)))
+            .put("runbook_url", runbook(alert))
             .put("details", inert(alert.details()))
             .put("examples", inert(String.join(", ", alert.examples())))
             .put("members", inert(members.replaceFirst("; ", "")))
@@ -291,7 +292,7 @@ record ReceiverMessages(
       own.add(new Piece(i, 0, head(notification, quote)));
       String rest =
           why(notification, quote, notifications.size() <= DETAILED_NOTIFICATIONS_MAX)
-              + notes(notification, quote);
+              + (alert.isOpen() ? notes(alert, quote) : "");
       int number = 1;
       for (String line : rest.split("(?=\n)", -1)) {
         own.add(new Piece(i, number++, line));
@@ -303,14 +304,14 @@ record ReceiverMessages(
     return byTenant.values();
   }
 
-  private String notes(Notification notification, String quote) {
-    AlertAnnotations own =
-        notification.alert().isOpen() ? notes.apply(notification.alert()) : AlertAnnotations.NONE;
-    String runbook = quote.isEmpty() ? runbook(own) : "<" + runbook(own) + ">";
+  private String notes(Alert alert, String quote) {
+    AlertAnnotations own = notes.apply(alert);
+    String url = runbook(alert);
+    String runbook = quote.isEmpty() ? url : "<" + url + ">";
     return (own.description().isEmpty()
             ? ""
             : "\n    about: " + quoted(own.description(), quote, 200))
-        + (own.runbook().isEmpty() ? "" : "\n    runbook: " + runbook);
+        + (url.isEmpty() ? "" : "\n    runbook: " + runbook);
   }
 
   private static int bytes(String text) {
@@ -318,8 +319,11 @@ record ReceiverMessages(
   }
 
   /** A browser reads these escapes like the characters, but a chat finds no mention or link. */
-  private static String runbook(AlertAnnotations own) {
-    return own.runbook().replace("@", "%40").replace("(", "%28").replace(")", "%29");
+  private String runbook(Alert alert) {
+    return Runbook.link(alert, notes.apply(alert), page)
+        .replace("@", "%40")
+        .replace("(", "%28")
+        .replace(")", "%29");
   }
 
   private String head(Notification notification, String quote) {

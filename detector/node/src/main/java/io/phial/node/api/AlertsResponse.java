@@ -76,7 +76,7 @@ public record AlertsResponse(boolean partial, List<AlertJson> alerts) {
           incident == null ? null : (Integer) incident.outages(),
           incident == null ? null : (Long) incident.unknownMillis(),
           notes.description(),
-          notes.runbook());
+          Runbook.link(a, notes, ""));
     }
   }
 }

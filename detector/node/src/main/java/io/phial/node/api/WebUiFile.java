@@ -1,5 +1,7 @@
 package io.phial.node.api;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.vertx.core.buffer.Buffer;
 import java.io.ByteArrayOutputStream;
 import java.io.FileNotFoundException;
@@ -17,6 +19,9 @@ record WebUiFile(String contentType, Buffer plain, Buffer gzipped, long checksum
     byte[] bytes;
     try (InputStream in = open((name.startsWith("uPlot.") ? uplotFolder() : "page/") + name)) {
       bytes = in.readAllBytes();
+    }
+    if (name.endsWith(".md")) {
+      bytes = Runbook.html(new String(bytes, UTF_8)).getBytes(UTF_8);
     }
     ByteArrayOutputStream gzipped = new ByteArrayOutputStream();
     try (GZIPOutputStream out = new GZIPOutputStream(gzipped)) {
@@ -49,7 +54,7 @@ record WebUiFile(String contentType, Buffer plain, Buffer gzipped, long checksum
 
   private static String typeOf(String name) {
     return switch (name.substring(name.lastIndexOf('.'))) {
-      case ".html" -> "text/html; charset=utf-8";
+      case ".html", ".md" -> "text/html; charset=utf-8";
       case ".css" -> "text/css; charset=utf-8";
       case ".svg" -> "image/svg+xml";
       default -> "text/javascript; charset=utf-8";

@@ -27,6 +27,7 @@ public final class WebUiHandler {
   static final Set<String> FILES =
       Set.of(
           "index.html",
+          "runbook.md",
           "favicon.svg",
           "base.css",
           "views.css",
@@ -136,6 +137,7 @@ public final class WebUiHandler {
   private static String nameOf(String path) {
     return switch (path) {
       case "/" -> "index.html";
+      case Runbook.PATH -> "runbook.md";
       case "/favicon.ico" -> "favicon.svg";
       default -> path.startsWith(FOLDER) ? path.substring(FOLDER.length()) : "";
     };

@@ -31,7 +31,7 @@ final class AlertsCommand extends QueryCommand {
       return test();
     }
     JsonFields answer = api.call("GET", "/v1/alerts");
-    output.print(answer, terminal -> table(answer, terminal));
+    output.print(answer, terminal -> table(answer, terminal) + runbooks(answer));
     return Main.OK;
   }
 
@@ -64,6 +64,21 @@ final class AlertsCommand extends QueryCommand {
     return alert.objects("members").stream()
         .map(member -> "; " + member.text("id") + ": " + member.text("reason"))
         .collect(Collectors.joining());
+  }
+
+  /** The links follow the table, which would wrap them. */
+  private String runbooks(JsonFields answer) {
+    StringBuilder lines = new StringBuilder();
+    for (JsonFields alert : answer.objects("alerts")) {
+      String link = alert.text("runbook");
+      if (!link.isEmpty()) {
+        String url = link.startsWith("/") ? api.base() + link : link;
+        lines
+            .append(Terminal.escape("Runbook for " + alert.text("subject") + ": " + url))
+            .append('\n');
+      }
+    }
+    return lines.toString();
   }
 
   private static String table(JsonFields answer, Terminal terminal) {

@@ -446,7 +446,7 @@ Alert:
     outages: {type: [integer, 'null'], description: How many outages it had in that time.}
     unknownMs: {type: [integer, 'null'], format: int64, description: How much of that time is unknown.}
     description: {type: string, description: That of its expectation.}
-    runbook: {type: string, description: That of its expectation.}
+    runbook: {type: string, description: "That of its expectation. An alert about Phial has a path to append to a node's URL, such as `/runbook#clock`."}
 
 Expectations:
   description: What should exist.

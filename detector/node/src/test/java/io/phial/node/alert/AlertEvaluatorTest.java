@@ -78,7 +78,7 @@ class AlertEvaluatorTest {
               ConfigLoader.load(null, settings, Map.of()).config(),
               (receiver, body) -> {
                 body.lines()
-                    .filter(line -> !line.startsWith("http"))
+                    .filter(line -> !line.matches("( +runbook: )?http.*"))
                     .forEach((receiver.name().equals("chat") ? chat : pager)::add);
                 return (answer == null ? Future.succeededFuture() : answer.future())
                     .map(new ReceiverClient.Answer(200, "", 0));

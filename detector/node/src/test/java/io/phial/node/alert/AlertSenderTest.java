@@ -84,6 +84,18 @@ class AlertSenderTest {
   }
 
   @Test
+  void shouldLinkAnAlertAboutPhialToItsSectionOfTheRunbook() throws ConfigException {
+    start("chat http://a/ format=slack, pager http://b/ format=alertmanager");
+    var alert = Alert.of("problem:n1:DATA_DIR", Alert.Kind.PHIAL, "n1", 1, "why", 1, 0);
+    alerts.add(
+        new SavedAlert(alert, List.of(), 0, 0, 0, false, 0, 0, false, 0, false, false, null));
+    pass(10);
+    assertThat(heardBy("chat").get(0)).contains("runbook: <http://page/runbook#data-dir>");
+    assertThat(heardBy("pager").get(0))
+        .contains("\"runbook_url\":\"http://page/runbook#data-dir\"");
+  }
+
+  @Test
   void shouldTellAReceiverOnlyAboutItsPrefix() throws ConfigException {
     start("all http://ntfy/, web http://ntfy/ prefix=shop/web, bank http://ntfy/ prefix=bank/");
     add(Alert.Kind.CLIENT, "shop/web/1", 0);

@@ -229,6 +229,7 @@ class QueryCommandsTest {
         """
         {"partial":true,"alerts":[
         {"subject":"backup","kind":"CLIENT","openedAt":1,"reason":"failed","details":"a\\nfull\\n"},
+        {"subject":"n1","kind":"PHIAL","runbook":"/runbook#clock"},
         {"subject":"","kind":"MANY","openedAt":9000,"reason":"12 clients","closesAt":2,
         "since":1000,"recoveredAt":47600,"downMs":16200,"outages":2}]}
         """;
@@ -237,6 +238,7 @@ class QueryCommandsTest {
     assertThat(phial.output())
         .containsPattern("backup +CLIENT .* open +failed \\(full\\)")
         .containsPattern("\\* +MANY +47s \\(down for 16s in 2 outages\\) +recovering +12 clients")
+        .containsPattern("Runbook for n1: http://[^/]+/runbook#clock")
         .contains("may be out of date");
   }
 

@@ -71,7 +71,7 @@ export class AlertCard {
       examples.length > 0 && h("p.examples", "For example", examples.map((id) => clientLink(id))),
       members.map((one) => h("p.examples", clientLink(one.id), h("span", plainReason(one.reason)))),
       details && !closesAt && h("pre", details),
-      notes(alert),
+      notes({ ...alert, runbook: alert.runbook?.replace(/^(?=\/)/, this.page.connection.url) }),
     );
   }
 
