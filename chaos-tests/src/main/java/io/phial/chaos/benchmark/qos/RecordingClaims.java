@@ -9,6 +9,7 @@ import io.phial.chaos.claims.runner.ClaimSuite;
 import io.phial.chaos.claims.runner.Claims;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -46,6 +47,8 @@ class RecordingClaims {
     }
   }
 
+  private record Compared(Recording recording, Replay phi, FixedTimeouts timeouts) {}
+
   private static final List<Recording> RECORDINGS =
       List.of(
           new Recording("4g-phone", false, 1.908, 4.412),
@@ -56,8 +59,8 @@ class RecordingClaims {
 
   @Test
   void verdictsOnFiveRecordings(Claims claims) {
-    long suspicions = 0;
-    long deaths = 0;
+    List<Compared> suspicions = new ArrayList<>();
+    List<Compared> deaths = new ArrayList<>();
     double suspectTimes = 1;
     double deadTimes = 1;
     for (Recording recording : RECORDINGS) {
@@ -65,17 +68,19 @@ class RecordingClaims {
       double ceiling = recording.isIot() ? IOT_CEILING_INTERVALS : CEILING_INTERVALS;
       Replay suspect = Replay.suspect(trace, ceiling);
       Replay dead = Replay.dead(trace, ceiling);
-      claims.note(recording.name() + ": SUSPECT " + text(suspect) + "; DEAD " + text(dead));
-      suspicions += suspect.mistakes();
-      deaths += dead.mistakes();
+      FixedTimeouts timeouts = new FixedTimeouts(trace);
+      suspicions.add(new Compared(recording, suspect, timeouts));
+      deaths.add(new Compared(recording, dead, timeouts));
       suspectTimes *= suspect.silenceSeconds() / recording.oldSuspectSeconds();
       deadTimes *= dead.silenceSeconds() / recording.oldDeadSeconds();
     }
+    compare(claims, "SUSPECT", suspicions);
+    compare(claims, "DEAD", deaths);
     String where = " on five real recordings";
     String time = ", against 0.1.0 (geometric mean)";
     double root = 1.0 / RECORDINGS.size();
-    claims.atMost("false SUSPECTs" + where, OLD_SUSPICIONS * 1.5, "verdicts", suspicions);
-    claims.atMost("false DEADs" + where, OLD_DEATHS, "verdicts", deaths);
+    claims.atMost("false SUSPECTs" + where, OLD_SUSPICIONS * 1.5, "verdicts", mistakes(suspicions));
+    claims.atMost("false DEADs" + where, OLD_DEATHS, "verdicts", mistakes(deaths));
     claims.atMost("time to SUSPECT" + where + time, 1.2, "times", Math.pow(suspectTimes, root));
     claims.atMost("time to DEAD" + where + time, 1.2, "times", Math.pow(deadTimes, root));
   }
@@ -103,6 +108,38 @@ class RecordingClaims {
         1,
         "times",
         ownSeconds / pekkoSeconds);
+  }
+
+  /** Phi has another profile for LoRaWAN, so the shared timeout also gets a try without it. */
+  private static void compare(Claims claims, String verdict, List<Compared> all) {
+    for (Compared one : all) {
+      claims.note(verdict + " on " + one.recording().name() + ", phi: " + text(one.phi()));
+      noteFastestTimeout(claims, verdict, "tuned for it", List.of(one));
+    }
+    noteFastestTimeout(claims, verdict, "one for all", all);
+    List<Compared> fast = all.stream().filter(one -> !one.recording().isIot()).toList();
+    noteFastestTimeout(claims, verdict, "one for all but lorawan", fast);
+  }
+
+  private static void noteFastestTimeout(
+      Claims claims, String verdict, String kind, List<Compared> group) {
+    FixedTimeouts.Timeout timeout =
+        FixedTimeouts.fastest(group.stream().map(Compared::timeouts).toList(), mistakes(group));
+    for (Compared one : group) {
+      claims.note(
+          format(
+              "%s on %s, %s (%.1f intervals + %.2f s): %s",
+              verdict,
+              one.recording().name(),
+              kind,
+              timeout.intervals(),
+              timeout.seconds(),
+              text(one.timeouts().replay(timeout))));
+    }
+  }
+
+  private static long mistakes(List<Compared> group) {
+    return group.stream().mapToLong(one -> one.phi().mistakes()).sum();
   }
 
   private static String text(Replay replay) {
