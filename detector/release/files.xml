@@ -47,7 +47,7 @@
     <delete dir="${out}"/>
     <copy todir="${home}">
       <fileset dir="${root}" includes="LICENSE *.md bin/phial docs/** helm/** image/*"
-               excludes="**/.env helm/phial/ci/** helm/examples/*/charts/** helm/examples/*/Chart.lock"/>
+               excludes="**/.env docs/pictures helm/phial/ci/** helm/examples/*/charts/** helm/examples/*/Chart.lock"/>
       <!-- The pages link to these. -->
       <fileset dir="${root}" includes="detector/node/src/main/**/api/*.yaml chaos-tests/scenarios/*
                                        chaos-tests/junit/src/**/example/* chaos-tests/adapters/src/main/**
