@@ -165,14 +165,16 @@ public final class WebSocketIngress
     if (!ClientIds.isInterval(declared.intervalNanos() / 1_000_000)) {
       throw new InvalidParameterException("interval must be 10ms to 24h over WebSocket");
     }
-    long interval =
-        declared.intervalNanos() > 0 ? declared.intervalNanos() : options().intervalNanos();
     ClientSpec spec =
-        new ClientSpec(id, 0, declared.incarnation(), Transport.TCP, interval, anonymous);
+        new ClientSpec(
+            id, 0, declared.incarnation(), Transport.TCP, declared.intervalNanos(), anonymous);
     // The node can choose the ping interval, but not how often a page sends messages.
     boolean messagesOnly = count.equals("messages");
     ClientTraits traits = BeatUrlParameters.traits(parameters);
     ClientSpec profiled = profiles().profiled(spec, traits, !messagesOnly);
+    if (profiled.intervalNanos() == 0) {
+      profiled = profiled.withProfile(profiled.profile(), options().intervalNanos());
+    }
     return messagesOnly
         ? new WebSocketConnection.Claim(profiled, true)
         : new WebSocketConnection.Claim(

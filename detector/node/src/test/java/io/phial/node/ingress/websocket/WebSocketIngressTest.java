@@ -118,6 +118,19 @@ class WebSocketIngressTest {
     Await.until(() -> talk.heard, List.of("pong"));
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "profile=game, 800",
+    "profile=im, 48000",
+    "profile=im&interval=30s, 30000",
+    "profile=im&count=messages, 15000"
+  })
+  void shouldLetTheProfileChooseAnUndeclaredPingInterval(String query, long millis)
+      throws Exception {
+    connect("id=page&" + query);
+    assertThat(sink.specs.get(0).intervalNanos()).isEqualTo(millis * 1_000_000);
+  }
+
   @Test
   void shouldCountMessagesAloneWhenAskedTo() throws Exception {
     Talk talk = connect("id=page&interval=100ms&count=messages");
