@@ -19,6 +19,7 @@ import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.WebElement;
+import org.openqa.selenium.WindowType;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.chrome.ChromeDriverService;
 import org.openqa.selenium.chrome.ChromeOptions;
@@ -47,7 +48,11 @@ final class Browser implements AutoCloseable {
         "--disable-dev-shm-usage",
         "--disable-back-forward-cache", // Earlier pages would count as memory of the current one.
         "--no-proxy-server",
+        "--enable-features=IntensiveWakeUpThrottling:grace_period_seconds/1", // Not after minutes.
         "--host-resolver-rules=MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1");
+    // Hidden tabs get slow timers, as they do for users.
+    options.setExperimentalOption(
+        "excludeSwitches", List.of("disable-background-timer-throttling"));
     options.setCapability("goog:loggingPrefs", Map.of(LogType.BROWSER, "SEVERE"));
     options.setScriptTimeout(LIMIT);
     ChromeDriverService.Builder service = new ChromeDriverService.Builder().withTimeout(LIMIT);
@@ -66,6 +71,19 @@ final class Browser implements AutoCloseable {
   void open(String url) {
     driver.get("about:blank");
     driver.get(url);
+  }
+
+  /** Hides the page by minimizing its window. Scripts can still be run in it. */
+  void hide() {
+    driver.manage().window().minimize();
+  }
+
+  /** Closes the tab, and continues in an empty window. */
+  void closeTab() {
+    String closing = driver.getWindowHandle();
+    String next = driver.switchTo().newWindow(WindowType.WINDOW).getWindowHandle();
+    driver.switchTo().window(closing).close();
+    driver.switchTo().window(next);
   }
 
   String url() {
