@@ -169,10 +169,14 @@ final class AlertStore {
                 own ->
                     own.told.values().stream()
                         .anyMatch(NotificationScheduler.Delivered::awaitsEnd));
-    Row removal = isAwaited ? replicatedStore.fact(ALERT, key) : null;
-    return removal == null || removal.text().details().equals("{}")
+    return isAwaited ? removed(ALERT, key, Episodes.class) : null;
+  }
+
+  private <T> @Nullable T removed(String kind, String subject, Class<T> type) {
+    Row removal = replicatedStore.fact(kind, subject);
+    return removal == null || !removal.isRemoval() || removal.text().details().equals("{}")
         ? null
-        : decode(removal, Episodes.class);
+        : decode(removal, type);
   }
 
   private static <T> @Nullable T decode(@Nullable Row fact, Class<T> type) {
@@ -310,7 +314,29 @@ final class AlertStore {
                           : episode,
                       last));
         });
+    states.forEach(
+        (name, state) -> alerts.forEach((key, own) -> addEnds(name + " " + key, own, state)));
     return states;
+  }
+
+  /**
+   * Two nodes may send the same end. If only one of them has dropped the alert since, that end must
+   * not count as unheard.
+   */
+  private void addEnds(String name, Episodes own, NotificationScheduler.State state) {
+    Deliveries dropped = removed(TOLD, name, Deliveries.class);
+    if (dropped != null) {
+      ends(own).told.keySet().forEach(it -> state.told().computeIfAbsent(it, dropped.told::get));
+    }
+  }
+
+  private static Deliveries ends(Episodes own) {
+    var end = new NotificationScheduler.Delivered(NotificationScheduler.Update.CLOSED, 0, 0, false);
+    return new Deliveries(
+        own.rows.stream()
+            .map(AlertTable.SavedAlert::alert)
+            .filter(alert -> !alert.isOpen())
+            .collect(Collectors.toMap(NotificationScheduler::episode, any -> end, (a, b) -> a)));
   }
 
   /** Returns the failed runs for one step of the table. */
@@ -433,8 +459,13 @@ final class AlertStore {
     replicatedStore.write(text, generation, replicatedStore.clock());
   }
 
-  /** The removal of an alert keeps its last closed episode, for {@link #unended}. */
-  private static Row.Text removal(String kind, String subject, @Nullable Object last) {
+  /** A removal keeps what has ended, for {@link #unended} and {@link #addEnds}. */
+  private Row.Text removal(String kind, String subject, @Nullable Object last) {
+    Episodes told =
+        kind.equals(TOLD) ? alerts.get(subject.substring(subject.indexOf(' ') + 1)) : null;
+    if (told != null) {
+      return new Row.Text(kind, subject, Row.REMOVED, text(kind, subject, ends(told)).details());
+    }
     List<AlertTable.SavedAlert> closed =
         last instanceof Episodes own
             ? own.rows.stream()
