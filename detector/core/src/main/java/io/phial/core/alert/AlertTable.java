@@ -333,6 +333,8 @@ public final class AlertTable {
   /** When this table first saw the whole cluster since it was last in a minority, or 0. */
   private long wholeAtMillis;
 
+  private boolean isLoading;
+
   /**
    * Continues from saved alerts.
    *
@@ -453,6 +455,14 @@ public final class AlertTable {
                 || (wholeAtMillis != 0
                     && nowMillis - Math.max(wholeAtMillis, row.alert.closedAtMillis())
                         > CLOSED_MILLIS_MAX));
+  }
+
+  /**
+   * Sets whether the nodes have just started, and still miss members. No group then opens its
+   * alert, since its pending time may have run out while no node ran.
+   */
+  public void loading(boolean value) {
+    isLoading = value;
   }
 
   /** Applies the present state, as found for {@link #interest}. Call about once a second. */
@@ -963,7 +973,8 @@ public final class AlertTable {
       if (entry.hasNews) {
         newsAtMillis.put(tenant, nowMillis);
       }
-      entry.hasLasted = entry.dueAtMillis <= nowMillis && (entry.hasLasted || entry.isFound);
+      entry.hasLasted =
+          entry.dueAtMillis <= nowMillis && (entry.hasLasted || (entry.isFound && !isLoading));
       boolean isDue =
           entry.isPending()
               && !entry.isRetired

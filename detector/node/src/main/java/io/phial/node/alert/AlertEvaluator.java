@@ -46,6 +46,9 @@ public final class AlertEvaluator {
   /** Messages wait this long for a live node's facts. While the view store is away, none comes. */
   private static final long COMPARE_NANOS = 10 * Nanos.SECOND;
 
+  /** Nodes that start together have loaded their clients by then. */
+  private static final long LOADING_NANOS = 15 * Nanos.SECOND;
+
   /** The time between two ticks. */
   public static final long TICK_MILLIS = 1_000;
 
@@ -103,6 +106,7 @@ public final class AlertEvaluator {
   private volatile List<SavedAlert> rows = List.of();
   private volatile EvaluatorHeartbeat evaluator = new EvaluatorHeartbeat("", true, 0);
   private volatile List<NodeProblem> wrongClocks = List.of();
+  private volatile long joinedNanos;
   private volatile long askedNanos;
   private volatile long resumedNanos;
   private volatile boolean hasStalled;
@@ -162,7 +166,8 @@ public final class AlertEvaluator {
 
   /** Starts to wait for the survey requests of another node. Call once this node has joined. */
   public void start() {
-    askedNanos = replicatedStore.loop().nowNanos();
+    joinedNanos = replicatedStore.loop().nowNanos();
+    askedNanos = joinedNanos;
   }
 
   /** Returns this node's copy of the alerts. */
@@ -343,6 +348,7 @@ public final class AlertEvaluator {
     }
     AlertTable.Input present = survey.present(facts.failedRuns());
     incidents.apply(table);
+    table.loading(present.isPartial() && nowNanos - joinedNanos < LOADING_NANOS);
     table.step(present, nowMillis);
     List<SavedAlert> next = table.rows();
     facts.record(rows, next, toEpochMillis());
