@@ -2,6 +2,7 @@ package io.phial.node.events;
 
 import static io.phial.common.Nanos.MILLI;
 
+import io.phial.common.Nanos;
 import io.phial.core.record.Evidence;
 import io.phial.core.shard.VerdictChange;
 import io.phial.membership.gossip.PeerEvent;
@@ -41,15 +42,19 @@ public record VerdictEvent(
    */
   public record Basis(
       Evidence evidence, boolean isViaBroker, long knownUntilMillis, long sinceMillis) {
-    /** Returns the basis of a change that is published at this time. */
-    public static Basis of(VerdictChange change, boolean isViaBroker, long atEpochMillis) {
-      long sinceMillis = atEpochMillis - (change.atNanos() - change.onset().sinceNanos()) / MILLI;
+    /**
+     * Returns the basis of a change that is published at this time. A stall may have held it back.
+     */
+    public static Basis of(
+        VerdictChange change, boolean isViaBroker, long atEpochMillis, long nowNanos) {
+      long atNanos = Nanos.later(change.atNanos(), nowNanos);
+      long sinceMillis = atEpochMillis - (atNanos - change.onset().sinceNanos()) / MILLI;
       long unknownMillis = (change.onset().sinceNanos() - change.onset().knownUntilNanos()) / MILLI;
       return new Basis(
           change.evidence(),
           isViaBroker,
           unknownMillis > 0 ? sinceMillis - unknownMillis : 0,
-          change.onset().knownUntilNanos() == change.atNanos() ? 0 : sinceMillis);
+          change.onset().knownUntilNanos() == atNanos ? 0 : sinceMillis);
     }
   }
 

@@ -144,7 +144,7 @@ final class OwnerActions implements Owner.Actions {
     Objects.requireNonNull(published.get(change.to())).increment();
     loop.health().onVerdict(change, incarnation, nowNanos);
     boolean isViaBroker = row != Shard.NONE && loop.shard().spec(row).preferences().viaBroker();
-    return event.withBasis(VerdictEvent.Basis.of(change, isViaBroker, atEpochMillis));
+    return event.withBasis(VerdictEvent.Basis.of(change, isViaBroker, atEpochMillis, nowNanos));
   }
 
   @Override
