@@ -66,6 +66,8 @@ class SimCheckTest {
         "--seed 100031", // a suspicion on one side of a partition, and the DEAD on the other
         "--seed 100101", // a group's pending time that runs out while no node runs
         "--seed 100177", // an end that two nodes send, and only one of them drops
+        "--seed 100202", // a repeat that crosses the end from another node
+        "--seed 100220", // a verdict that a stall holds back
         "--seed 93", // a DEAD device that returns while the broker is away
         "--seeds 5 --nodes 1 --clients steady --faults pauses",
         "--seeds 5 --nodes 2 --overlap 3 --clients steady --faults freeze"

@@ -146,6 +146,11 @@ public final class AlertSender {
     }
   }
 
+  /** See {@link NotificationScheduler#repeatEnd}. */
+  synchronized void repeatEnd(Alert alert) {
+    schedulers.values().forEach(scheduler -> scheduler.repeatEnd(alert));
+  }
+
   private void begin(AlertReceiver receiver, NotificationScheduler.State state) {
     boolean isMirror = receiver.format().isMirror;
     schedulers.put(
