@@ -7,6 +7,7 @@ import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.KeyRing;
 import io.phial.membership.wire.SealKind;
 import io.phial.node.config.ClientProtocolSettings.Ports;
+import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -324,7 +325,7 @@ final class ConfigRules {
       return shared(
           KeyRing.parse(PrivateFiles.read(file).text()), Settings.GOSSIP_KEYS_FILE, bound);
     } catch (IllegalArgumentException e) {
-      violated(Settings.GOSSIP_KEYS_FILE, "a readable file with " + Settings.GOSSIP_KEYS.bound());
+      violated(Settings.GOSSIP_KEYS_FILE, fileBound(file, Settings.GOSSIP_KEYS));
       return null;
     }
   }
@@ -442,10 +443,17 @@ final class ConfigRules {
     if (!found.isEmpty()) {
       return found;
     }
-    String bound = "a readable file with " + Settings.CLIENTS_SECRET.bound();
+    String bound = fileBound(file, Settings.CLIENTS_SECRET);
     String shown = of(option).isEmpty() ? file : String.valueOf(texts.get(option.name()));
     problems.add(new Violation(option.name(), bound, shown).message());
     return List.of(Secret.of(""));
+  }
+
+  /** Says what an unusable key file lacks: access for this user, or the right content. */
+  private static String fileBound(String file, Setting<?> content) {
+    return new File(file).canRead()
+        ? "a readable file with " + content.bound()
+        : "an existing file that the user " + System.getProperty("user.name") + " may read";
   }
 
   // The cast is safe because the setting's own ValueType parsed the value.

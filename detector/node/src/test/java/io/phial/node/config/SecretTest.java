@@ -96,6 +96,14 @@ class SecretTest {
   }
 
   @Test
+  void shouldNameTheUserAndNotTheFormatWhenAKeyFileIsUnreadable() {
+    for (String name : new String[] {"PHIAL_GOSSIP_KEYS_FILE", "PHIAL_CLIENTS_SECRET_FILE"}) {
+      assertThat(catchThrowableOfType(ConfigException.class, () -> environment(name, "/no/key")))
+          .hasMessageContaining("the user " + System.getProperty("user.name") + " may read");
+    }
+  }
+
+  @Test
   void shouldNeverShowItself() throws ConfigException {
     ConfigLoader.Loaded loaded = environment("PHIAL_CLIENTS_SECRET", HEX);
     assertThat(loaded.config().toString()).doesNotContain(HEX).contains(Secret.MASK);
