@@ -14,6 +14,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
@@ -40,7 +42,10 @@ final class KeyFiles {
         Files.delete(file);
       }
     } else if (Files.exists(file) || Files.exists(directory.resolve(JWKS))) {
-      throw new IOException(directory + " already holds a signing key; --rotate adds another");
+      throw new IOException(
+          directory
+              + " already holds a signing key. To keep it, leave out --tokens; a new node needs"
+              + " only a copy of jwks.json. To replace it, add --rotate");
     }
     TokenIssuer issuer = TokenIssuer.generate();
     Files.createDirectories(directory);
@@ -101,8 +106,8 @@ final class KeyFiles {
   }
 
   /**
-   * Replaces a file atomically, because a node may read it at any time. It keeps its mode, unless
-   * every user could read it.
+   * Replaces a file atomically, because a node may read it at any time. It keeps its owner, group
+   * and mode, unless every user could read it.
    */
   static void replace(Path file, String text, String modeIfNew) throws IOException {
     write(
@@ -117,10 +122,16 @@ final class KeyFiles {
     try {
       Files.writeString(next, text, StandardOpenOption.SYNC);
       if (whole.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-        var fresh = PosixFilePermissions.fromString(modeIfNew);
-        var mode = Files.exists(whole) ? Files.getPosixFilePermissions(whole) : fresh;
-        Files.setPosixFilePermissions(
-            next, mode.contains(PosixFilePermission.OTHERS_READ) ? fresh : mode);
+        var view = Files.getFileAttributeView(next, PosixFileAttributeView.class);
+        var old =
+            Files.exists(whole) ? Files.readAttributes(whole, PosixFileAttributes.class) : null;
+        if (old == null || old.permissions().contains(PosixFilePermission.OTHERS_READ)) {
+          view.setPermissions(PosixFilePermissions.fromString(modeIfNew));
+        } else {
+          view.setGroup(old.group());
+          view.setPermissions(old.permissions());
+          view.setOwner(old.owner());
+        }
       }
       Files.move(next, whole, move);
     } finally {

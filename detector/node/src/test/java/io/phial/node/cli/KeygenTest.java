@@ -1,6 +1,7 @@
 package io.phial.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.phial.membership.wire.KeyRing;
 import io.phial.node.config.ConfigLoader;
@@ -69,6 +70,24 @@ class KeygenTest {
         .contains("No key was added")
         .doesNotContain("AAEC")
         .doesNotContain(ring.clusterId());
+  }
+
+  @Test
+  void shouldKeepTheOwnerAndGroupOfAFile() throws Exception {
+    assumeTrue(System.getProperty("user.name").equals("root"), "needs root");
+    Path file = folder.resolve("keys");
+    assertThat(phial.run("keygen", "--file", file.toString())).isZero();
+    Files.setAttribute(file, "unix:uid", 1);
+    Files.setAttribute(file, "unix:gid", 2);
+    assertThat(phial.run("keygen", "--file", file.toString())).isZero();
+    assertThat(Files.readAttributes(file, "unix:uid,gid")).isEqualTo(Map.of("uid", 1, "gid", 2));
+  }
+
+  @Test
+  void shouldSayHowToKeepASigningKey() throws Exception {
+    Files.createFile(folder.resolve("jwks.json"));
+    assertThat(phial.run("keygen", "--tokens", folder.toString())).isOne();
+    assertThat(phial.err.toString()).contains("leave out --tokens");
   }
 
   @Test
