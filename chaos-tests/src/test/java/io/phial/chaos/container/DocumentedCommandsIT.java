@@ -61,6 +61,7 @@ class DocumentedCommandsIT {
       return Stream.concat(
               Stream.of("README.md", "docs/get-started.md"),
               guides.map(guide -> ROOT.relativize(guide).toString()).sorted())
+          .filter(page -> !page.endsWith("/grow.md"))
           .filter(page -> !page.equals(KUBERNETES) && !page.equals(ACCESS))
           .filter(page -> !page.equals(KeycloakGuideIT.PAGE) && !page.endsWith("spring-boot.md"))
           // These have no shell commands.
@@ -80,6 +81,19 @@ class DocumentedCommandsIT {
   void shouldBuildTheImageAndRenderTheCharts() throws Exception {
     Engine.assumeImage(Engine.IMAGE);
     run(KUBERNETES, "REGISTRY=guide", "BUILD_IMAGE=phial-base/build", "RUN_IMAGE=phial-base/run");
+  }
+
+  @Test
+  void shouldGrowOneServerToThreeWithoutLosingAnything() throws Exception {
+    Path script = Path.of("src/test/resources/grow.sh").toAbsolutePath();
+    String isolated = ISOLATED.replace("--map-root-user ", "");
+    assumeRunnable(Files.readString(script));
+    assumeTrue(succeeds(isolated + "true"), "needs root, to run the nodes as another user");
+    String command = isolated + "bash " + quoted(script.toString());
+    Tool.Result result =
+        Tool.attempt(
+            LIMIT, List.of("env", "-C", dir.toString(), "ROOT=" + ROOT, "sh", "-c", command));
+    assertThat(result.exitCode()).as(result.output()).isZero();
   }
 
   @Test
