@@ -103,14 +103,17 @@ final class AllowedLosses {
   }
 
   /**
-   * Returns the times in which a client was DEAD by a partial verdict while a partition lasted. It
-   * may have reached the other side.
+   * Returns the times in which a client was DEAD while a partition lasted, and may have reached the
+   * other side.
    */
   static List<ExpectedAlerts.Period> deadBeyondPartition(
       History history, String id, long endMillis) {
     List<Event> events = history.events(id);
     List<ExpectedAlerts.Period> periods = new ArrayList<>();
-    for (Event dead : events.stream().filter(it -> it.is("DEAD") && it.isPartial()).toList()) {
+    for (Event dead :
+        events.stream()
+            .filter(it -> it.is("DEAD") && (it.isPartial() || Story.isWithMinority(id)))
+            .toList()) {
       long untilMillis =
           events.stream()
               .filter(it -> it.atMillis() > dead.atMillis() && !it.is("DEAD") && !it.is("SUSPECT"))

@@ -99,6 +99,10 @@ final class SiteRules {
                           .allMatch(Check::hasFailed));
     }
     long fromMillis = faults.stream().mapToLong(Outage::beginMillis).reduce(atMillis, Math::min);
+    if (faults.stream().anyMatch(it -> it.is(NodeFault.Kind.FULL_DISK))) {
+      // A crash may have lost the passes between two failures.
+      fromMillis -= AllowedLosses.unsavedMillis(history, new ExpectedAlerts.Period(0, atMillis));
+    }
     return has(site, Trouble.BLOCKED, fromMillis, atMillis)
         || failures(history, site, fromMillis - 2 * runMillis, atMillis) >= Site.FAILURES;
   }
