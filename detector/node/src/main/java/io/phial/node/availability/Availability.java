@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -151,6 +152,7 @@ public record Availability(
   private static NavigableMap<Long, State> states(List<Step> steps) {
     NavigableMap<Long, State> states = new TreeMap<>();
     int next = 0;
+    long downSinceMillis = Long.MIN_VALUE;
     for (int i = 0; i < steps.size(); i++) {
       Step step = steps.get(i);
       // A suspicion counts as what came of it. Both sides of a partition may have had it.
@@ -195,9 +197,25 @@ public record Availability(
               State.UNKNOWN);
         }
         states.put(Math.max(earliestMillis, sinceMillis), state);
+        if (step.atMillis() < earliestMillis) {
+          keepOutage(states, downSinceMillis, sinceMillis);
+        }
+        downSinceMillis = state == State.DOWN ? sinceMillis : Long.MIN_VALUE;
       }
     }
     return states;
+  }
+
+  /**
+   * Puts an outage at its own dates, which are before the verdict that the logical clock puts
+   * first. That one may come from a node that had started without the history.
+   */
+  private static void keepOutage(NavigableMap<Long, State> states, long fromMillis, long toMillis) {
+    if (fromMillis >= states.firstKey() && fromMillis < toMillis) {
+      states.put(toMillis, Objects.requireNonNull(states.floorEntry(toMillis)).getValue());
+      states.subMap(fromMillis, toMillis).clear();
+      states.put(fromMillis, State.DOWN);
+    }
   }
 
   private static long beginningOf(Step step) {
