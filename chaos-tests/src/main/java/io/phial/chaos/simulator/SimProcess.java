@@ -374,7 +374,7 @@ final class SimProcess {
 
   private void trackPartitions() {
     int away = gossip.ids(PeerState.UNREACHABLE, PeerState.DEAD).size();
-    eachOwner((owner, now) -> owner.shard().blind().nodesAway(away));
+    eachOwner((owner, now) -> owner.shard().nodesAway(away));
     boolean isMinority = !gossip.majority();
     if (isMinority != isInMinority) {
       isInMinority = isMinority;

@@ -68,6 +68,8 @@ class SimCheckTest {
         "--seed 100177", // an end that two nodes send, and only one of them drops
         "--seed 100202", // a repeat that crosses the end from another node
         "--seed 100220", // a verdict that a stall holds back
+        "--seed 100389", // an outage, and a later verdict with a lower logical clock
+        "--seed 100437", // failed checks on both sides of a partition
         "--seed 93", // a DEAD device that returns while the broker is away
         "--seeds 5 --nodes 1 --clients steady --faults pauses",
         "--seeds 5 --nodes 2 --overlap 3 --clients steady --faults freeze"

@@ -578,7 +578,7 @@ final class NodeWiring {
     int away = now.ids(PeerState.UNREACHABLE, PeerState.DEAD).size();
     if (away != nodesAway) {
       nodesAway = away;
-      shards.command((shard, atNanos) -> shard.shard().blind().nodesAway(away));
+      shards.command((shard, atNanos) -> shard.shard().nodesAway(away));
     }
     routing.onMembers(now.members());
   }

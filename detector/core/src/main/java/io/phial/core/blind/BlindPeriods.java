@@ -271,6 +271,10 @@ public final class BlindPeriods {
     nodesAway = count;
   }
 
+  public int nodesAway() {
+    return nodesAway;
+  }
+
   public boolean isNodeAway() {
     return nodesAway > 0;
   }

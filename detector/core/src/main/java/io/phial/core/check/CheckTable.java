@@ -259,6 +259,16 @@ public final class CheckTable {
     }
   }
 
+  /** Flushes the failed checks of all probed services. */
+  public void flushProbed() {
+    byId.forEach(
+        (id, entry) -> {
+          if (clients.isProbed(clients.rowOf(id))) {
+            flush(id, entry);
+          }
+        });
+  }
+
   private void flushIfDue(String id, Entry entry, long nowMillis) {
     List<Long> unflushed = entry.unflushedMillis;
     if (unflushed.size() >= SavedChecks.UNFLUSHED_MAX

@@ -177,6 +177,15 @@ public final class Shard {
     judge.checks().put(row, results, atNanos, Math.max(waitedNanos, blindNanos));
   }
 
+  /** Sets how many nodes do not answer. */
+  public void nodesAway(int count) {
+    if (count < blind().nodesAway()) {
+      // Both sides of a partition have called the same sites, and only one state of each will stay.
+      checks().flushProbed();
+    }
+    blind().nodesAway(count);
+  }
+
   /** Returns the failed checks of the services. */
   public CheckTable checks() {
     return judge.checks();
