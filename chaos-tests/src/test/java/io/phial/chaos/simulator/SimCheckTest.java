@@ -70,6 +70,8 @@ class SimCheckTest {
         "--seed 100220", // a verdict that a stall holds back
         "--seed 100389", // an outage, and a later verdict with a lower logical clock
         "--seed 100437", // failed checks on both sides of a partition
+        "--seed 100514", // a beat and a close that have waited for their owner
+        "--seed 100559", // a close after a crash that has lost the last beats
         "--seed 93", // a DEAD device that returns while the broker is away
         "--seeds 5 --nodes 1 --clients steady --faults pauses",
         "--seeds 5 --nodes 2 --overlap 3 --clients steady --faults freeze"

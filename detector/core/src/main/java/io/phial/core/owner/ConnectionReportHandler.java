@@ -162,7 +162,7 @@ final class ConnectionReportHandler extends ReportHandler {
     shard.onDisconnected(row);
     if (closed.cause() == Report.Closed.Cause.LOST) {
       shard.blind().onClose(delivery.waitedNanos(), nowNanos);
-      shard.onClosed(row, nowNanos);
+      shard.onLateClose(row, delivery.earliestNanos(), nowNanos);
     } else if (shard.spec(row).anonymous()) {
       shard.drop(row);
     } else if (closed.cause() == Report.Closed.Cause.RELEASED) {

@@ -633,12 +633,14 @@ final class ClientJudge {
     // A beat that was due while this node was blind may have come.
     long seenNanos = deadlines.blindTime(row).withoutMassFailures().firstSeen(missedNanos);
     SilenceState silenceState = clients.silenceStateIfAny(row);
-    if (silenceState != null && silenceState.period != null && !clients.is(row, RowFlags.CLOSED)) {
+    if (silenceState != null && silenceState.period != null) {
       // A record says how much of the silence was observed, but not which part.
-      seenNanos =
-          Nanos.later(
-              seenNanos,
-              missedNanos + silenceState.period.causeEndNanos() - silenceState.period.fromNanos());
+      long unseenNanos =
+          missedNanos + silenceState.period.causeEndNanos() - silenceState.period.fromNanos();
+      if (clients.is(row, RowFlags.CLOSED)) {
+        unseenNanos = Nanos.earlier(unseenNanos, silenceState.closedNanos);
+      }
+      seenNanos = Nanos.later(seenNanos, unseenNanos);
     }
     return new Onset(knownUntilNanos(row, missedNanos), Nanos.earlier(nowNanos, seenNanos));
   }

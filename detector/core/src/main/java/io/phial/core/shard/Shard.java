@@ -399,6 +399,19 @@ public final class Shard {
     judge.closed(row);
   }
 
+  /**
+   * As {@link #onClosed}, for a close that may be as old as this instant, like the beats before it.
+   */
+  public void onLateClose(int row, long earliestNanos, long nowNanos) {
+    storage.check(row);
+    if (!verdict(row).isOver()
+        && judge.sureUntilNanos(row) - earliestNanos > BlindPeriods.LATE_NANOS
+        && clients.lastArrivalNanos(row) - nowNanos <= 0) {
+      clients.silenceState(row).waitedNanos = clients.lastArrivalNanos(row) - earliestNanos;
+    }
+    onClosed(row, nowNanos);
+  }
+
   /** Says that some node still has a connection of the client, so only its silence counts. */
   public void onStillConnected(int row, long nowNanos) {
     storage.check(row);
