@@ -9,6 +9,7 @@ import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.event.EventListener;
+import org.springframework.core.task.VirtualThreadTaskExecutor;
 
 /** Has no web server, and works until its input ends. Any input breaks its liveness. */
 public record Worker(ApplicationContext context) implements CommandLineRunner {
@@ -25,6 +26,8 @@ public record Worker(ApplicationContext context) implements CommandLineRunner {
       System.exit(SpringApplication.exit(context, () -> 3));
     } else if (context.getEnvironment().containsProperty("plain-exit")) {
       System.exit(1);
+    } else if (context.getEnvironment().containsProperty("virtual-exit")) {
+      new VirtualThreadTaskExecutor().execute(() -> System.exit(1));
     }
     while (System.in.read() >= 0) {
       AvailabilityChangeEvent.publish(context, LivenessState.BROKEN);

@@ -68,6 +68,21 @@ final class PhialRunListener implements SpringApplicationRunListener {
     return application.getWebApplicationType() != WebApplicationType.NONE;
   }
 
+  private static boolean isSystemExit() {
+    // Java lists no virtual threads. A signal and the end of main shut down on a listed one.
+    return isAnyThreadIn("java.lang.Runtime.exit(")
+        || (isShuttingDown() && !isAnyThreadIn("java.lang.Shutdown."));
+  }
+
+  private static boolean isShuttingDown() {
+    try {
+      Runtime.getRuntime().removeShutdownHook(new Thread(() -> {}));
+      return false;
+    } catch (IllegalStateException shutdownInProgress) {
+      return true;
+    }
+  }
+
   private static boolean isAnyThreadIn(String method) {
     return Thread.getAllStackTraces().values().stream()
         .flatMap(Arrays::stream)
@@ -101,7 +116,7 @@ final class PhialRunListener implements SpringApplicationRunListener {
         // Boot tells no listener of this failure; it only closes the context.
         if (isCalledFrom(SpringApplication.class.getName() + ".handleRunFailure")) {
           reporter.fail(new IllegalStateException("a listener of ApplicationReadyEvent failed"));
-        } else if (isAnyThreadIn("java.lang.Runtime.exit(")) {
+        } else if (isSystemExit()) {
           reporter.fail(
               new IllegalStateException("System.exit, with a code that Java does not tell"));
         } else if (failureOfMain != null && isAnyThreadIn("java.lang.Shutdown.shutdown(")) {
