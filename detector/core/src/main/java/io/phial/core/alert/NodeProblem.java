@@ -22,7 +22,7 @@ public record NodeProblem(Cause cause, String text, long beganAgoMillis) {
     KEY_FILES,
     /** The keys that verify tokens cannot be loaded. */
     TOKEN_KEYS,
-    /** Reports reach another node only through a third. */
+    /** Reports reach another node late, or only through a third. */
     DETOUR,
     /** A goodbye or another durable report was lost on its way to the owner. */
     STATEMENT_LOST,

@@ -72,6 +72,10 @@ final class PeerStream {
 
   private final ArrayDeque<Batch> unsent = new ArrayDeque<>();
   private final ArrayDeque<Batch> unacknowledged = new ArrayDeque<>();
+
+  /** When each batch of those two queues was closed, oldest first. */
+  private final ArrayDeque<Long> closedNanos = new ArrayDeque<>();
+
   private ByteBuffer open = ByteBuffer.allocate(1024);
   private long lastNumber;
   private int queuedBytes;
@@ -159,6 +163,7 @@ final class PeerStream {
     ByteBuffer messages = ByteBuffer.wrap(Arrays.copyOf(open.array(), open.position()));
     Batch batch = new Batch(++lastNumber, watermarkNanos, epoch, !isActive, messages);
     unsent.add(batch);
+    closedNanos.add(nowNanos);
     queuedBytes += bytes(batch);
     batchNanos = nowNanos;
     open.clear();
@@ -278,6 +283,7 @@ final class PeerStream {
     if (isRestart) {
       boolean hasDelivered = received > 0;
       unsent.clear();
+      closedNanos.clear();
       unacknowledged.clear();
       open.clear();
       lastNumber = 0;
@@ -292,6 +298,7 @@ final class PeerStream {
   private void onAcknowledged(long number, long nowNanos) {
     while (!unacknowledged.isEmpty() && unacknowledged.element().number() <= number) {
       int bytes = bytes(unacknowledged.remove());
+      closedNanos.remove();
       queuedBytes -= bytes;
       sentBytes -= bytes;
       windowBytes = Math.min(WINDOW_BYTES_MAX, windowBytes + bytes);
@@ -300,6 +307,7 @@ final class PeerStream {
     // These were only late, and need no repeat.
     while (!unsent.isEmpty() && unsent.element().number() <= number) {
       queuedBytes -= bytes(unsent.remove());
+      closedNanos.remove();
       progressNanos = nowNanos;
     }
   }
@@ -337,6 +345,11 @@ final class PeerStream {
   /** Returns for how long queued batches have waited without any being acknowledged. */
   long stalledNanos(long nowNanos) {
     return queuedBytes == 0 ? 0 : nowNanos - progressNanos;
+  }
+
+  /** Whether a batch is overdue. Unlike a stall, this lasts while a backlog drains slowly. */
+  boolean isLate(long nowNanos) {
+    return !closedNanos.isEmpty() && nowNanos - closedNanos.element() > RESEND_NANOS;
   }
 
   /** Returns for how long the peer's reports may be missing; 0 if it has none to send. */

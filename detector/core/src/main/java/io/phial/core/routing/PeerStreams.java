@@ -136,9 +136,13 @@ final class PeerStreams implements PeerStream.Host {
     return streams.values().stream().allMatch(PeerStream::isIdle);
   }
 
-  List<Router.StreamState> states() {
+  List<Router.StreamState> states(long nowNanos) {
     List<Router.StreamState> states = new ArrayList<>();
-    streams.forEach((peer, stream) -> states.add(new Router.StreamState(peer, stream.relay())));
+    streams.forEach(
+        (peer, stream) ->
+            states.add(
+                new Router.StreamState(
+                    peer, stream.relay(), reachable.contains(peer) && stream.isLate(nowNanos))));
     return states;
   }
 

@@ -116,8 +116,9 @@ public final class Router {
    * The state of the stream to one node.
    *
    * @param relay the third node that it passes, or null
+   * @param isLate whether reports have waited over a second for a node that gossip lists as live
    */
-  public record StreamState(String peer, @Nullable String relay) {}
+  public record StreamState(String peer, @Nullable String relay, boolean isLate) {}
 
   private static final class Request {
     final Delivery delivery;
@@ -782,7 +783,7 @@ public final class Router {
   }
 
   /** Returns the state of each open stream. */
-  public List<StreamState> streams() {
-    return streams.states();
+  public List<StreamState> streams(long nowNanos) {
+    return streams.states(nowNanos);
   }
 }

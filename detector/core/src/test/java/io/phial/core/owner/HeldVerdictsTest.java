@@ -110,10 +110,23 @@ class HeldVerdictsTest {
       assertThat(replies).containsExactly(APPLIED);
       f.heal();
       f.everySecond(10, client::beat);
-      assertThat(f.n3.router.streams()).allMatch(stream -> stream.relay() == null);
+      assertThat(f.n3.router.streams(f.now)).allMatch(stream -> stream.relay() == null);
     }
     assertThat(f.verdicts()).containsExactly(ALIVE);
     assertThat(f.n2.outcomes).contains(Router.Outcome.RELAYED);
+  }
+
+  @Test
+  void shouldTellOfLateReportsWhenThereIsNoDetour() {
+    f.kill(f.n2);
+    Connection client = f.n3.connect(tcp(1));
+    f.everySecond(5, client::beat);
+    f.cut(f.n3, f.n1);
+    f.pass(1_500);
+    assertThat(f.n3.router.streams(f.now)).contains(new Router.StreamState("n1", null, true));
+    f.heal();
+    f.pass(2_000);
+    assertThat(f.n3.router.streams(f.now)).noneMatch(Router.StreamState::isLate);
   }
 
   @Test

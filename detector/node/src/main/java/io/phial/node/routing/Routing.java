@@ -297,7 +297,7 @@ public final class Routing implements ReportSink {
     List<NodeProblem> problems = new ArrayList<>();
     locked(
         nowNanos -> {
-          for (Router.StreamState stream : router.streams()) {
+          for (Router.StreamState stream : router.streams(nowNanos)) {
             if (stream.relay() != null) {
               problems.add(
                   new NodeProblem(
@@ -306,6 +306,11 @@ public final class Routing implements ReportSink {
                           + stream.peer()
                           + " take a detour through "
                           + stream.relay()));
+            } else if (stream.isLate()) {
+              problems.add(
+                  new NodeProblem(
+                      NodeProblem.Cause.DETOUR,
+                      "reports to node " + stream.peer() + " are over a second late"));
             }
           }
           problems.addAll(load.problems());
