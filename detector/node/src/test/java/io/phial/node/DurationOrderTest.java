@@ -1,11 +1,13 @@
 package io.phial.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.phial.core.blind.BlindPeriods;
+import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.Durations;
 import io.phial.node.config.Settings;
 import java.lang.reflect.Field;
@@ -13,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -81,11 +84,19 @@ class DurationOrderTest {
   }
 
   @Test
-  void shouldWaitForClientsThatBackOff() throws Exception {
-    var periods = new BlindPeriods(setting("clients.reconnect-grace").toNanos(), 0);
+  void shouldWaitForClientsThatBackOffEvenWithoutAReconnectGrace() throws Exception {
+    var periods = new BlindPeriods(0, 0);
     assertThat(Duration.ofNanos(periods.refusal(null, 0, 0, 0).untilNanos()))
         .isGreaterThan(constant("Backoff.AFTER_REFUSAL_NANOS_MAX"))
         .isGreaterThan(constant("TcpProtocol.PAUSE_NANOS_MAX"));
+  }
+
+  @Test
+  void shouldRefuseAQueryTimeoutAfterWhichAChangeCouldStillBegin() throws Exception {
+    String timeout = constant("AdminWriter.BEGIN_NANOS_MAX").toMillis() + "ms";
+    assertThatThrownBy(
+            () -> ConfigLoader.load(null, Map.of(), Map.of("http.query-timeout", timeout)))
+        .hasMessageContaining("query-timeout");
   }
 
   @Test

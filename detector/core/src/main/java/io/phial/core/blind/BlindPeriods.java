@@ -6,6 +6,7 @@ import static io.phial.common.Nanos.SECOND;
 
 import io.phial.common.Nanos;
 import io.phial.core.blind.BlindPeriod.Scope;
+import io.phial.protocol.ProtocolTimes;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -41,8 +42,11 @@ public final class BlindPeriods {
 
   private static final int MASS_FAILURE_SERVICES_MIN = 20;
 
-  /** No client gives up on a node that stands still for less. */
+  /** Only clients with a shorter interval give up on a node that stands still for less. */
   private static final long GIVE_UP_NANOS_MIN = SECOND;
+
+  /** Clients do not know the reconnect grace, so a short one does not bring them back sooner. */
+  private static final long BACK_OFF_NANOS_MIN = 12 * SECOND;
 
   /** The time that a beat needs to follow its slot to the next owner. */
   private static final long MOVE_NANOS = SECOND;
@@ -134,7 +138,7 @@ public final class BlindPeriods {
 
   /** Returns the time that clients need to come back when many were turned away together. */
   private long backOffNanos() {
-    return 4 * reconnectNanos;
+    return Math.max(BACK_OFF_NANOS_MIN, 4 * reconnectNanos);
   }
 
   /** The shard did not run from the first instant, and cannot be trusted until the second. */
@@ -143,8 +147,12 @@ public final class BlindPeriods {
   }
 
   /** A connection has closed, and the node that held it had stood still for this long. */
-  public void onClose(long stalledNanos, long nowNanos) {
-    stalledCloseNanos = stalledNanos >= GIVE_UP_NANOS_MIN ? nowNanos : stalledCloseNanos;
+  public void onClose(long stalledNanos, long intervalNanos, long nowNanos) {
+    long giveUpNanos = Math.min(GIVE_UP_NANOS_MIN, ProtocolTimes.failoverNanos(intervalNanos));
+    stalledCloseNanos =
+        stalledNanos >= Math.max(ProtocolTimes.FAILOVER_NANOS_MIN, giveUpNanos)
+            ? nowNanos
+            : stalledCloseNanos;
   }
 
   /** Returns whether the close at this instant may come from a client that gave up on its node. */

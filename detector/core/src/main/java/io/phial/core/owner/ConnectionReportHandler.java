@@ -161,7 +161,7 @@ final class ConnectionReportHandler extends ReportHandler {
     shard.attach(row, null);
     shard.onDisconnected(row);
     if (closed.cause() == Report.Closed.Cause.LOST) {
-      shard.blind().onClose(delivery.waitedNanos(), nowNanos);
+      shard.blind().onClose(delivery.waitedNanos(), shard.spec(row).intervalNanos(), nowNanos);
       shard.onLateClose(row, delivery.earliestNanos(), nowNanos);
     } else if (shard.spec(row).anonymous()) {
       shard.drop(row);

@@ -18,6 +18,7 @@ class LostConnectionsTest {
   private final Shard shard = new Shard(ShardOptions.defaults(), (row, to) -> onVerdict(to), 0);
   private final HealthEvaluator health =
       new HealthEvaluator(shard, id -> null, id -> new byte[0], dropped -> {});
+  private long intervalNanos = SECOND;
   private long nowNanos;
 
   @Test
@@ -33,9 +34,15 @@ class LostConnectionsTest {
     assertThat(afterThreeLostConnections(800)).isEqualTo(Health.RESTARTING);
   }
 
+  @Test
+  void shouldNotBlameAFastClientThatGaveUpDuringAShortStall() {
+    intervalNanos = 200 * MILLI;
+    assertThat(afterThreeLostConnections(800)).isEqualTo(Health.WELL);
+  }
+
   private Health afterThreeLostConnections(long stalledMillis) {
     for (int i = 0; i < 3; i++) {
-      shard.blind().onClose(stalledMillis * MILLI, nowNanos);
+      shard.blind().onClose(stalledMillis * MILLI, intervalNanos, nowNanos);
       shard.onClosed(shard.register(SPEC, nowNanos), nowNanos);
       pass(100);
     }

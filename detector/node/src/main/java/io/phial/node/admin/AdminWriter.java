@@ -26,8 +26,8 @@ public final class AdminWriter {
   private static final String MINIMUM_BEFORE = "minBefore";
 
   /**
-   * No change begins later than this, because the API answers 503 after 3 s by default. Its caller
-   * may then make a newer change at another node, which the old one must not replace.
+   * No change begins later than this, because the API may answer 503 after 3 s. Its caller may then
+   * make a newer change at another node, which the old one must not replace.
    */
   private static final long BEGIN_NANOS_MAX = 2_500 * Nanos.MILLI;
 

@@ -165,7 +165,7 @@ public final class Settings {
       option("http.tls-port", ValueTypes.port(), "off")
           .help("Port of the HTTP API over TLS. Needs `tls.cert` and `tls.key`.");
   static final Setting<Duration> HTTP_QUERY_TIMEOUT =
-      option("http.query-timeout", ValueTypes.duration("100ms", "30s"), "3s")
+      option("http.query-timeout", ValueTypes.duration("3s", "30s"), "3s")
           .help(
               "Time until a query fails with 503. Raise it if complete answers matter more "
                   + "than fast ones while a node hangs.");
