@@ -104,6 +104,7 @@ abstract class ScriptedCluster {
 
   void assertRefused(SimNode observer, SimNode subject) {
     assertThat(member(observer, subject).reason()).as(log::toString).contains("probe refused");
+    assertThat(member(observer, subject).hasRefused()).isTrue();
   }
 
   void assertImpaired(SimNode node, boolean expected) {

@@ -424,7 +424,7 @@ class FromBeatToChatTest {
 
   @Test
   void shouldLetALostMachineSpeakForTheNodeThatItRan() {
-    nodes = List.of(deadNode("evidence: silence"));
+    nodes = List.of(deadNode(false));
     pass(60);
     minimums.put(PodIds.LOST_NODES + "n2", 1);
     managed.put(
@@ -441,12 +441,12 @@ class FromBeatToChatTest {
 
   @Test
   void shouldNotWaitForTheLossOfAMachineThatRefusesConnections() {
-    nodes = List.of(deadNode("evidence: probe refused"));
+    nodes = List.of(deadNode(true));
     pass(15);
     assertThat(news()).containsExactly("OPENED node:n2");
   }
 
-  private static PeerStatus deadNode(String reason) {
+  private static PeerStatus deadNode(boolean hasRefused) {
     var at = new Endpoint("10.0.0.2", 7946);
     return new PeerStatus(
         new NodeInfo("n2", "", at, at, at, at, 1),
@@ -458,7 +458,8 @@ class FromBeatToChatTest {
         true,
         false,
         false,
-        reason);
+        hasRefused,
+        "why");
   }
 
   @Test

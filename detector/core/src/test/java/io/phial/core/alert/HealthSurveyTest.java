@@ -172,6 +172,7 @@ class HealthSurveyTest {
             true,
             false,
             false,
+            false,
             "why");
 
     assertThat(survey(coverage, List.of(lost)).present(List.of()).conditions())

@@ -240,6 +240,7 @@ final class ClusterFixture {
                         true,
                         !dead.contains(node.id()),
                         pausing.contains(node.id()),
+                        false,
                         ""))
             .toList();
     running().forEach(node -> node.router.onMembers(members, now));

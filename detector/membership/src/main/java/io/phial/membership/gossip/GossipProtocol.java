@@ -553,6 +553,7 @@ public final class GossipProtocol {
             false,
             !left,
             pausing,
+            false,
             pausing && !isImpaired() ? pauses.reason() : health.impairment().reason));
     for (RosterEntry peer : roster.peers()) {
       if (peer.listed != null) {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds the human-readable reasons for node verdicts. */
 final class NodeReasonText {
-  static final String REFUSED = "evidence: probe refused";
+  private static final String REFUSED = "evidence: probe refused";
 
   private static final String SAID_GOODBYE = "said goodbye";
 

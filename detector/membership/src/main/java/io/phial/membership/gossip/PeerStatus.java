@@ -14,6 +14,8 @@ import io.phial.membership.wire.NodeInfo;
  * @param observed true when this node is one of its observers
  * @param heard false if it is DEAD or LEFT, or if this node observes it and its beats do not arrive
  * @param pausing true if it runs but keeps pausing, so that it must own no slots
+ * @param hasRefused true if it has this state because its port refused a connection, which shows
+ *     that its machine runs
  * @param reason one sentence that explains the state
  */
 public record PeerStatus(
@@ -26,9 +28,5 @@ public record PeerStatus(
     boolean observed,
     boolean heard,
     boolean pausing,
-    String reason) {
-  /** Returns whether its port has refused a connection, which shows that its machine runs. */
-  public boolean hasRefused() {
-    return reason.contains(NodeReasonText.REFUSED);
-  }
-}
+    boolean hasRefused,
+    String reason) {}

@@ -1,6 +1,7 @@
 package io.phial.membership.gossip;
 
 import io.phial.Endpoint;
+import io.phial.membership.wire.AccusationKind;
 import io.phial.membership.wire.GossipedNodeState;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.RosterSyncEntry;
@@ -138,19 +139,21 @@ final class Roster {
     boolean isAccused = peer.state == PeerState.UNREACHABLE;
     boolean isLate = peer.isLate(options, nowNanos);
     if (peer.isGone() || (isAccused && (isLate || peer.isLossyOnly()))) {
-      list(peer, peer.state, peer.reason, nowNanos);
+      boolean isRefusing = peer.evidence == AccusationKind.REFUSED;
+      list(peer, peer.state, isRefusing, peer.reason, nowNanos);
     } else if (peer.isRefused && (isLate || peer.relay == null)) {
-      list(peer, PeerState.UNREACHABLE, NodeReasonText.refusing(), nowNanos);
+      list(peer, PeerState.UNREACHABLE, true, NodeReasonText.refusing(), nowNanos);
     } else if (peer.isLost) {
-      list(peer, PeerState.UNREACHABLE, NodeReasonText.unanswered(), nowNanos);
+      list(peer, PeerState.UNREACHABLE, false, NodeReasonText.unanswered(), nowNanos);
     } else if (peer.isConfirmed && !isAccused && !peer.isRefused) {
       boolean isBack =
           peer.listed == PeerState.UNREACHABLE && peer.stateNanos - peer.listedNanos < 0;
-      list(peer, peer.state, isBack ? NodeReasonText.answersAgain() : peer.reason, nowNanos);
+      list(peer, peer.state, false, isBack ? NodeReasonText.answersAgain() : peer.reason, nowNanos);
     }
   }
 
-  private void list(RosterEntry peer, PeerState to, @Nullable String reason, long nowNanos) {
+  private void list(
+      RosterEntry peer, PeerState to, boolean isRefusing, @Nullable String reason, long nowNanos) {
     PeerState from = peer.listed;
     if (from == to) {
       return;
@@ -160,6 +163,7 @@ final class Roster {
     peer.listed = to;
     peer.listedNanos = nowNanos;
     peer.listedReason = reason;
+    peer.isListedAsRefusing = isRefusing;
     outbox.event(
         new PeerEvent(peer.node, peer.incarnation, from, to, peer.fusedPhi, peer.reason()));
     boolean hasFailed = wasLive && !peer.isListedLive() && to != PeerState.LEFT;
@@ -198,10 +202,12 @@ final class Roster {
   }
 
   /** Marks a newly discovered node as already gone, without publishing an event. */
-  void markGone(RosterEntry peer, PeerState as, String reason) {
+  void markGone(RosterEntry peer, PeerState as, AccusationKind evidence, String reason) {
     peer.state = as;
     peer.listed = as;
     peer.listedReason = reason;
+    peer.evidence = evidence;
+    peer.isListedAsRefusing = evidence == AccusationKind.REFUSED;
     expected--;
     gone++;
     version++;
@@ -219,6 +225,7 @@ final class Roster {
     peer.state = to;
     peer.stateNanos = nowNanos;
     peer.reason = reason;
+    peer.evidence = to == PeerState.ALIVE ? AccusationKind.SILENCE : peer.evidence;
     peer.fusedPhi = (float) phi;
     if (wasGone != peer.isGone()) {
       peer.clearAccusations();

@@ -45,6 +45,7 @@ final class RosterEntry {
   @Nullable PeerState listed;
   long listedNanos;
   @Nullable String listedReason;
+  boolean isListedAsRefusing;
 
   // The last direct round trip.
   boolean answered;
@@ -184,6 +185,7 @@ final class RosterEntry {
         observed,
         !isGone() && !isLost && silenceNanos(nowNanos) < UNHEARD_BEATS * intervalNanos,
         pausing,
+        !pausing && isListedAsRefusing,
         pausing ? pausingReason : reason());
   }
 

@@ -90,8 +90,7 @@ final class RumourHandler {
     RosterEntry peer = roster.add(state.node(), state.birth(), state.incarnation(), nowNanos);
     if (peer != null) {
       PeerState as = state.standing() == GossipedNodeState.DEAD ? PeerState.DEAD : PeerState.LEFT;
-      roster.markGone(peer, as, NodeReasonText.held(by.id(), state.evidence()));
-      peer.evidence = state.evidence();
+      roster.markGone(peer, as, state.evidence(), NodeReasonText.held(by.id(), state.evidence()));
       peer.hearsay = true;
     }
   }

@@ -23,7 +23,17 @@ class IsolationCheckTest {
             .map(
                 id ->
                     new PeerStatus(
-                        Fixtures.node(id), 1, PeerState.ALIVE, 0, 0, 0, false, true, false, ""))
+                        Fixtures.node(id),
+                        1,
+                        PeerState.ALIVE,
+                        0,
+                        0,
+                        0,
+                        false,
+                        true,
+                        false,
+                        false,
+                        ""))
             .toList();
     for (int i = 0; i < seconds; i += 5) {
       now += 5 * SECOND;

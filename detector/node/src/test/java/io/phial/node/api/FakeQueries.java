@@ -110,6 +110,7 @@ final class FakeQueries implements NodeQueries {
             true,
             state == PeerState.ALIVE,
             false,
+            false,
             "heard"),
         2048);
   }

@@ -60,7 +60,8 @@ class EventServiceTest {
     private PeerStatus member(String id) {
       boolean isHeard = id.equals(process.id) || process.ids().contains(id);
       PeerState state = isHeard ? PeerState.ALIVE : PeerState.UNREACHABLE;
-      return new PeerStatus(ShardsFixture.node(id), 1, state, 0, 0, 0, true, isHeard, false, "");
+      return new PeerStatus(
+          ShardsFixture.node(id), 1, state, 0, 0, 0, true, isHeard, false, false, "");
     }
 
     void say(String client, String to) {

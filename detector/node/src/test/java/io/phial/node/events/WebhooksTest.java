@@ -24,11 +24,41 @@ class WebhooksTest {
     List<PeerStatus> members =
         List.of(
             new PeerStatus(
-                ShardsFixture.node("n1"), 1, n1, 0, 0, 0, false, n1 == PeerState.ALIVE, false, ""),
+                ShardsFixture.node("n1"),
+                1,
+                n1,
+                0,
+                0,
+                0,
+                false,
+                n1 == PeerState.ALIVE,
+                false,
+                false,
+                ""),
             new PeerStatus(
-                ShardsFixture.node("n2"), 1, PeerState.ALIVE, 0, 0, 0, false, true, false, ""),
+                ShardsFixture.node("n2"),
+                1,
+                PeerState.ALIVE,
+                0,
+                0,
+                0,
+                false,
+                true,
+                false,
+                false,
+                ""),
             new PeerStatus(
-                ShardsFixture.node("n3"), 1, PeerState.ALIVE, 0, 0, 0, false, true, false, ""));
+                ShardsFixture.node("n3"),
+                1,
+                PeerState.ALIVE,
+                0,
+                0,
+                0,
+                false,
+                true,
+                false,
+                false,
+                ""));
     return new GossipLoop.Snapshot(members, impaired, majority, 1);
   }
 

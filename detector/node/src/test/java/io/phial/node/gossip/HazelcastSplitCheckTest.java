@@ -36,6 +36,7 @@ class HazelcastSplitCheckTest {
                         false,
                         true,
                         false,
+                        false,
                         ""))
             .toList();
     for (int i = 0; i < seconds; i += 5) {

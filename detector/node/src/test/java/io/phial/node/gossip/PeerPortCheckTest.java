@@ -37,7 +37,7 @@ class PeerPortCheckTest {
         PeerPortCheck.announcement(ConfigLoader.load(null, Map.of(), flags).config());
     Endpoint gossip = new Endpoint("10.0.0.2", 7946);
     NodeInfo node = new NodeInfo("n2", "", gossip, gossip, gossip, gossip, 100).with(ports);
-    var peer = new PeerStatus(node, 1, state, 0, 0, 0, false, true, false, "");
+    var peer = new PeerStatus(node, 1, state, 0, 0, 0, false, true, false, false, "");
     for (int i = 0; i < seconds; i += 5) {
       now += 5 * SECOND;
       check.look(new GossipLoop.Snapshot(List.of(peer), false, true, 1), now);

@@ -113,7 +113,8 @@ public final class ShardsFixture {
         Stream.of("n1", "n2", "n3", "n4")
             .map(
                 other ->
-                    new PeerStatus(node(other), 1, PeerState.LEFT, 0, 0, 0, true, false, false, ""))
+                    new PeerStatus(
+                        node(other), 1, PeerState.LEFT, 0, 0, 0, true, false, false, false, ""))
             .toList(),
         nowNanos);
     takeover = new Takeover(id, shards.all().size(), 0, router, wiring);

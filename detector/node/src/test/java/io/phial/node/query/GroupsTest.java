@@ -46,7 +46,17 @@ class GroupsTest {
             .map(
                 id ->
                     new PeerStatus(
-                        ShardsFixture.node(id), 1, PeerState.ALIVE, 0, 0, 0, true, true, false, ""))
+                        ShardsFixture.node(id),
+                        1,
+                        PeerState.ALIVE,
+                        0,
+                        0,
+                        0,
+                        true,
+                        true,
+                        false,
+                        false,
+                        ""))
             .toList();
     return new ClusterQueries(
         vertx,

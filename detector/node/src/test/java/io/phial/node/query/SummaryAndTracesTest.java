@@ -61,6 +61,7 @@ class SummaryAndTracesTest {
                         true,
                         true,
                         false,
+                        false,
                         "why"))
             .toList();
     return ShardsFixture.members(() -> new GossipLoop.Snapshot(all, node.id.equals("n3"), true, 1));

@@ -72,7 +72,10 @@ class WholeAnswersTest {
   private void join() {
     members =
         Stream.of("n1", "n2")
-            .map(id -> new PeerStatus(node(id), 1, PeerState.ALIVE, 0, 0, 0, true, true, false, ""))
+            .map(
+                id ->
+                    new PeerStatus(
+                        node(id), 1, PeerState.ALIVE, 0, 0, 0, true, true, false, false, ""))
             .toList();
   }
 

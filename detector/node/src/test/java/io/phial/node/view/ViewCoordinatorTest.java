@@ -42,7 +42,8 @@ class ViewCoordinatorTest {
   }
 
   private static PeerStatus member(String id, PeerState state) {
-    return new PeerStatus(node(id), 1, state, 0, 0, 0, false, state == PeerState.ALIVE, false, "");
+    return new PeerStatus(
+        node(id), 1, state, 0, 0, 0, false, state == PeerState.ALIVE, false, false, "");
   }
 
   private static GossipLoop.Snapshot sees(PeerStatus... members) {
@@ -96,7 +97,7 @@ class ViewCoordinatorTest {
   void shouldGiveANodeThatKeepsPausingNoSlotsThoughItHasTheLowestId() {
     store.view = ShardsFixture.view("n1", "n2", "n3");
     PeerStatus pausing =
-        new PeerStatus(node("n1"), 1, PeerState.UNREACHABLE, 0, 0, 0, false, true, true, "");
+        new PeerStatus(node("n1"), 1, PeerState.UNREACHABLE, 0, 0, 0, false, true, true, false, "");
     gossip = sees(pausing, member("n2", PeerState.ALIVE), member("n3", PeerState.ALIVE));
     pass(viewCoordinator("n1"));
     assertThat(store.written).isEmpty();
@@ -500,7 +501,7 @@ class ViewCoordinatorTest {
   private static PeerStatus reading(String id, int lowest, int highest) {
     Endpoint at = node(id).gossip();
     NodeInfo node = new NodeInfo(id, "", at, at, at, at, 0, 1, new FormatLevels(lowest, highest));
-    return new PeerStatus(node, 1, PeerState.ALIVE, 0, 0, 0, false, true, false, "");
+    return new PeerStatus(node, 1, PeerState.ALIVE, 0, 0, 0, false, true, false, false, "");
   }
 
   @Test
