@@ -227,6 +227,8 @@ final class AvailabilityRules {
     if (checks.isEmpty()
         || !phase.isOwnFault()
         || !isDatedRight(site.id())
+        || AllowedLosses.isWronglyDated(
+            history, phase.fromMillis(), Math.min(phase.untilMillis(), endMillis))
         || history.isLossy()
         || wasListedAnew(site, phase)
         || AllowedLosses.deadBeyondPartition(history, site.id(), endMillis).stream()
