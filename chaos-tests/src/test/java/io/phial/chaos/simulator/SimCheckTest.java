@@ -72,6 +72,8 @@ class SimCheckTest {
         "--seed 100437", // failed checks on both sides of a partition
         "--seed 100514", // a beat and a close that have waited for their owner
         "--seed 100559", // a close after a crash that has lost the last beats
+        "--seed 100620", // a crash that a wrong clock dates ahead
+        "--seed 100632", // a node that is stopped while it is frozen
         "--seed 93", // a DEAD device that returns while the broker is away
         "--seeds 5 --nodes 1 --clients steady --faults pauses",
         "--seeds 5 --nodes 2 --overlap 3 --clients steady --faults freeze"

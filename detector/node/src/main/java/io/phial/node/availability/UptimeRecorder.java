@@ -120,6 +120,10 @@ public final class UptimeRecorder {
     if (last != null && since != null && Set.of(STARTED, RUNNING).contains(last.text().state())) {
       String reason = "it did not shut down; this is when it last wrote to its disk";
       long atMillis = Math.max(seenAtMillis, last.atMillis());
+      if (last.atMillis() <= replicatedStore.epochMillis()) {
+        // A clock that was ahead must not prove the future, which would hide later downtime.
+        atMillis = Math.min(atMillis, replicatedStore.epochMillis());
+      }
       append(row(last.text().subject(), CRASHED, details(since, reason), atMillis));
     }
   }
@@ -186,6 +190,13 @@ public final class UptimeRecorder {
       prove(RUNNING);
       sinceMillis = nowMillis;
       isProofDue = true;
+    }
+    if (nowNanos - tickNanos >= (TICK_MILLIS + BLIND_MILLIS_MIN) * MILLI) {
+      // The node may stop before its shards have reported this.
+      blind.merge(
+          BlindCause.STALL,
+          new Blind(BlindCause.STALL, tickNanos + TICK_MILLIS * MILLI, nowNanos),
+          Blind::with);
     }
     tickNanos = nowNanos;
     tickMillis = nowMillis;
