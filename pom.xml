@@ -7,7 +7,7 @@
 
   <groupId>io.phial</groupId>
   <artifactId>phial-parent</artifactId>
-  <version>0.2.0</version>
+  <version>0.3.0</version>
   <packaging>pom</packaging>
   <name>Phial</name>
   <description>A distributed failure detector for processes, devices and nodes.</description>
@@ -56,12 +56,12 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <project.build.outputTimestamp>2026-12-29T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2027-01-02T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
     <!-- A placeholder. The release workflow passes the address of the repository that it runs in. -->
     <repository.url>https://phial.example/phial</repository.url>
     <!-- japicmp compares the libraries with this release. The first one to be published can only be compared with itself. -->
-    <previous.version>0.2.0</previous.version>
+    <previous.version>0.3.0</previous.version>
 
     <!-- Main libraries. docs/decisions.md explains the choices. -->
     <vertx.version>5.2.3</vertx.version>

@@ -2,7 +2,7 @@
 name: phial
 
 x-common: &common
-  image: ${IMAGE:-phial:0.2.0}
+  image: ${IMAGE:-phial:0.3.0}
   read_only: true
   tmpfs: ["/tmp:exec,mode=1777"] # Netty, JNA and SQLite unpack their native libraries there
   cap_drop: [ALL]

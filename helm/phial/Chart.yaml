@@ -2,11 +2,11 @@ apiVersion: v2
 name: phial
 description: "A distributed failure detector for processes, devices and nodes."
 type: application
-version: 0.2.0
-appVersion: "0.2.0"
+version: 0.3.0
+appVersion: "0.3.0"
 kubeVersion: ">=1.29.0-0"
 keywords: [failure-detector, heartbeat, phi-accrual, liveness]
 dependencies:
-  - {name: phial-agent, version: 0.2.0}   # in charts/, so there is nothing to fetch
+  - {name: phial-agent, version: 0.3.0}   # in charts/, so there is nothing to fetch
 annotations:
   artifacthub.io/license: Apache-2.0

@@ -4,7 +4,7 @@ port: 8080
 # Overrides the image's default.
 command: []
 phial:
-  image: phial:0.2.0
+  image: phial:0.3.0
   # The phial chart's Service for agents, in the phial namespace, with its TLS ports. A bare name sends the token unencrypted.
   nodes: tls://phial-agents.phial.svc.cluster.local:7443:8443
   # The nodes' CA as PEM. When empty, Helm reads it from the ConfigMap phial-ca in the nodes' namespace.

@@ -2,7 +2,7 @@ apiVersion: v2
 name: phial-agent
 description: "Templates that add the Phial agent, a native sidecar, to the pods of your own chart."
 type: library
-version: 0.2.0
-appVersion: "0.2.0"
+version: 0.3.0
+appVersion: "0.3.0"
 annotations:
   artifacthub.io/license: Apache-2.0
