@@ -10,6 +10,8 @@ import io.phial.core.record.ClientRecord;
 import io.phial.core.record.ClientRecordCodec;
 import io.phial.core.record.Evidence;
 import io.phial.core.record.LastVerdict;
+import io.phial.core.record.SavedChecks;
+import io.phial.core.record.ServiceTiming;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Message;
 import io.phial.core.report.MessageCodec;
@@ -23,6 +25,7 @@ import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.NodeInfoCodec;
 import io.phial.phi.model.PhiModel;
 import io.phial.protocol.BeatCodec;
+import io.phial.protocol.CheckResults;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.FailedCheck;
 import io.phial.protocol.IntervalLine;
@@ -43,9 +46,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The formats of 0.2.0 that GoldenFramesTest, MessageCodecTest and ViewCodecTest leave out. */
+/** The formats that GoldenFramesTest, MessageCodecTest and ViewCodecTest leave out. */
 class FrozenFormatsTest {
   private static final Frozen FROZEN = Frozen.read("formats-0.2.0.txt");
+  private static final Frozen ADDED = Frozen.read("formats-0.3.0.txt");
   private static final int SESSION = 0x12345678;
   private static final SessionMasterSecret SECRET = SessionMasterSecret.of(new byte[16]);
   private static final SessionKey KEY = SECRET.keyOf(SESSION);
@@ -156,6 +160,45 @@ class FrozenFormatsTest {
 
   private static void keep(Enum<?> name, ClientRecord record) throws Exception {
     byte[] bytes = FROZEN.bytes("record-" + name, ClientRecordCodec.encode(record));
+    assertThat(ClientRecordCodec.decode(bytes)).usingRecursiveComparison().isEqualTo(record);
+  }
+
+  @Test
+  void shouldKeepTheTimingsOfASlot() {
+    var timings =
+        List.of(
+            new ServiceTiming(1, 2, SESSION, 3, 4, 5, 6, 7, 8, true, false, new byte[] {9}),
+            new ServiceTiming(-1, 2, SESSION, 65_535, 300, 0, 0, 0, 0, false, true, new byte[0]));
+    byte[] bytes = ADDED.bytes("service-timings", ServiceTiming.encode(timings, 10));
+    assertThat(ServiceTiming.decode(bytes, 10L)).usingRecursiveComparison().isEqualTo(timings);
+  }
+
+  @Test
+  void shouldKeepTheChecksInARecord() throws Exception {
+    var checks =
+        new SavedChecks(new CheckResults(9, 5, 1_000, "404"), 2, 3, true, List.of(4L, 300L));
+    byte[] none = {};
+    var record =
+        new ClientRecord(
+            SPEC,
+            "n1",
+            Verdict.ALIVE,
+            1,
+            none,
+            0,
+            0,
+            null,
+            0,
+            0,
+            false,
+            false,
+            0,
+            -1,
+            0,
+            none,
+            checks,
+            6);
+    byte[] bytes = ADDED.bytes("record-with-checks", ClientRecordCodec.encode(record));
     assertThat(ClientRecordCodec.decode(bytes)).usingRecursiveComparison().isEqualTo(record);
   }
 
