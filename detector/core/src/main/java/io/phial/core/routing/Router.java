@@ -98,7 +98,7 @@ public final class Router {
   public enum Outcome {
     /** A report was queued for another node. */
     FORWARDED,
-    /** A plain beat was dropped, because its owner is gone or a queue was full. */
+    /** A report that is not durable was dropped, because its owner is gone or a queue was full. */
     DROPPED,
     /** A full socket or queue has cost some reports. Their owner is told. */
     SHED,
@@ -371,15 +371,18 @@ public final class Router {
     }
   }
 
-  /** The last quarter is for durable reports. Silence or the next beat makes up for the others. */
+  /** The last quarter is for durable reports. */
   private boolean isFull(Report report) {
-    boolean isSpare =
-        !report.isRetried()
-            || report instanceof Report.Open
-            || report instanceof Report.Closed
-            || report instanceof Report.BrokerMessage
-            || (report instanceof Report.DeclaredBeat beat && beat.quietMillis() == 0);
-    return requests.size() >= (isSpare ? requestsMax - requestsMax / 4 : requestsMax);
+    return requests.size() >= (isSpare(report) ? requestsMax - requestsMax / 4 : requestsMax);
+  }
+
+  /** Whether silence or the next beat makes up for the loss of a report. */
+  private static boolean isSpare(Report report) {
+    return !report.isRetried()
+        || report instanceof Report.Open
+        || report instanceof Report.Closed
+        || report instanceof Report.BrokerMessage
+        || (report instanceof Report.DeclaredBeat beat && beat.quietMillis() == 0);
   }
 
   private void holdBehindOpening(Request request) {
@@ -555,7 +558,7 @@ public final class Router {
   }
 
   private void abandon(Request request, Reply.Refused refusal) {
-    actions.count(request.delivery.report().isRetried() ? Outcome.ABANDONED : Outcome.DROPPED);
+    actions.count(isSpare(request.delivery.report()) ? Outcome.DROPPED : Outcome.ABANDONED);
     request.answer(refusal);
   }
 

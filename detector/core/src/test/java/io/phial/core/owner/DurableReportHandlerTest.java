@@ -155,6 +155,16 @@ class DurableReportHandlerTest {
   }
 
   @Test
+  void shouldNotCountAnUnansweredOpeningAsALostDurableReport() {
+    f.n1.isFrozen = true;
+    f.n3.connect(tcp(1));
+    f.pass(125_000);
+    assertThat(f.n3.outcomes)
+        .contains(Router.Outcome.DROPPED)
+        .doesNotContain(Router.Outcome.ABANDONED);
+  }
+
+  @Test
   void shouldBoundTheRequestsThatWait() {
     f.n1.isFrozen = true;
     IntStream.range(0, 100).forEach(i -> f.n3.request(goodbye()));
