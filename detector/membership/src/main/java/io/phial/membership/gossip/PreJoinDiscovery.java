@@ -38,6 +38,7 @@ public final class PreJoinDiscovery {
   private long askedNanos;
   private @Nullable NodeInfo holder;
   private long takenNanos;
+  private @Nullable NodeInfo incompatible;
 
   /**
    * Creates the discovery without sending anything.
@@ -92,7 +93,9 @@ public final class PreJoinDiscovery {
   }
 
   private void find(NodeInfo node) {
-    if (heardInRound.size() < FOUND_MAX || heardInRound.containsKey(node.gossip())) {
+    if (!node.formats().overlaps(self.formats())) {
+      incompatible = node;
+    } else if (heardInRound.size() < FOUND_MAX || heardInRound.containsKey(node.gossip())) {
       heardInRound.put(node.gossip(), round);
     }
   }
@@ -112,6 +115,11 @@ public final class PreJoinDiscovery {
   /** Gossip addresses of the discovered nodes that still answer. */
   public Set<Endpoint> found() {
     return Set.copyOf(heardInRound.keySet());
+  }
+
+  /** A node that was heard and has no format level in common with this one, or null. */
+  public @Nullable NodeInfo incompatible() {
+    return incompatible;
   }
 
   /** The live node at another address that has this node's id, or null if none was reported. */

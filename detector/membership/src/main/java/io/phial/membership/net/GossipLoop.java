@@ -229,7 +229,7 @@ public final class GossipLoop extends VerticleBase {
    *
    * @param more others are expected although their addresses are not known yet
    * @return a future that completes when a node answers or none is found, and fails if another live
-   *     node has this id
+   *     node has this id or no format level in common with this one
    */
   public Future<Void> discover(Collection<Endpoint> seeds, boolean more) {
     Promise<Void> found = Promise.promise();

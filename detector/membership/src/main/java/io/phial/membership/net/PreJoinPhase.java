@@ -96,7 +96,20 @@ final class PreJoinPhase {
     found = discovery.found();
     NodeInfo holder = discovery.holder(nowNanos);
     long waited = nowNanos - begunNanos;
-    if (holder != null) {
+    NodeInfo other = discovery.incompatible();
+    if (other != null) {
+      end.tryFail(
+          new IllegalStateException(
+              "this version cannot run together with node "
+                  + other.id()
+                  + " at "
+                  + other.gossip()
+                  + ", which reads format "
+                  + other.formats()
+                  + ", not "
+                  + self.formats()
+                  + "; stop all nodes, then start all with the newer version"));
+    } else if (holder != null) {
       if (waited > TAKEN_NANOS_MAX) {
         end.tryFail(new DuplicateIdException(problems.idTaken(holder, self.gossip())));
       }

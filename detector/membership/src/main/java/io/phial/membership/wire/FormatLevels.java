@@ -8,12 +8,17 @@ package io.phial.membership.wire;
  * @param highest {@code lowest} to 255
  */
 public record FormatLevels(int lowest, int highest) {
-  /** The levels of this version. Neighbouring releases from 0.2.0 on must have one in common. */
-  public static final FormatLevels SUPPORTED = new FormatLevels(2, 2);
+  /** The levels of this version. Neighbouring releases from 0.3.0 on must have one in common. */
+  public static final FormatLevels SUPPORTED = new FormatLevels(3, 3);
 
   /** Whether the level is in this range. */
   public boolean reads(int level) {
     return level >= lowest && level <= highest;
+  }
+
+  /** Whether both ranges have a level in common. */
+  public boolean overlaps(FormatLevels other) {
+    return lowest <= other.highest && other.lowest <= highest;
   }
 
   @Override

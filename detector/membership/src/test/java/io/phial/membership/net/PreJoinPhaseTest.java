@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.Endpoint;
 import io.phial.common.MalformedFrameException.Kind;
 import io.phial.membership.gossip.PreJoinDiscovery;
+import io.phial.membership.wire.FormatLevels;
 import io.phial.membership.wire.Frame;
 import io.phial.membership.wire.NodeInfo;
 import io.vertx.core.Promise;
@@ -59,6 +60,18 @@ class PreJoinPhaseTest {
     pass(2);
     assertThat(end.future().succeeded()).isTrue();
     assertThat(start.isShutOut(true, now)).isFalse();
+  }
+
+  @Test
+  void shouldGiveUpWhenANodeHasNoFormatLevelInCommon() {
+    begin(other.gossip());
+    var old =
+        new NodeInfo("n2", "", other.gossip(), null, null, null, 0, 1, new FormatLevels(2, 2));
+    start.onFrame(
+        old.gossip(), new Frame.InquiryReply(new Frame.SenderId("n2", 5, 5), old, null), now);
+    pass(0.1);
+    assertThat(end.future().cause()).hasMessageContainingAll("node n2", "stop all nodes");
+    assertThat(start.found()).isEmpty();
   }
 
   @Test

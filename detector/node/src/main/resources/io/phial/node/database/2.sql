@@ -29,3 +29,6 @@ CREATE TABLE pruned_tenants (
   tenant   TEXT PRIMARY KEY,
   until_at INTEGER NOT NULL
 ) STRICT;
+
+-- Nodes of 0.2.0 cannot run beside later ones, so no operator raises this level.
+UPDATE self SET format_level = 3 WHERE format_level = 2;
