@@ -144,7 +144,7 @@ final class NodeProcesses {
     return directory.resolve(node.name() + "-data");
   }
 
-  private Path copyOf(Member node) {
+  Path copyOf(Member node) {
     return directory.resolve(node.name() + "-copy");
   }
 
