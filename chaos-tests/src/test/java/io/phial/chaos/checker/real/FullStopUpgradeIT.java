@@ -230,7 +230,7 @@ class FullStopUpgradeIT {
 
   private void awaitChat(String word, String... ids) throws InterruptedException {
     for (String id : ids) {
-      String pattern = ".*" + word + "\\W+(\\w+ )?" + id + "\\b.*";
+      String pattern = word + "[^:]*: " + id + "\\b.*";
       assertThat(Poll.until(LIMIT, () -> chat.heard().lines().anyMatch(it -> it.matches(pattern))))
           .as("%s of %s", word, id)
           .isTrue();
