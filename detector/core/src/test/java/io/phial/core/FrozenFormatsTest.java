@@ -176,7 +176,7 @@ class FrozenFormatsTest {
   @Test
   void shouldKeepTheChecksInARecord() throws Exception {
     var checks =
-        new SavedChecks(new CheckResults(9, 5, 1_000, "404"), 2, 3, true, List.of(4L, 300L));
+        new SavedChecks(new CheckResults(9, 5, 1_000, "404"), 2, 3, 7, true, List.of(4L, 300L));
     byte[] none = {};
     var record =
         new ClientRecord(
