@@ -44,6 +44,12 @@ final class ScriptedClient {
   private long incarnation;
   private int node;
   private int misses;
+  private int answeredNode;
+
+  /** Until when a UDP client that finds no other node still beats to the one that answered last. */
+  private long contactUntilMillis;
+
+  private boolean isTouring;
 
   /** How often the client was sent away since its last regular beat. */
   private int hurried;
@@ -157,6 +163,8 @@ final class ScriptedClient {
     protocol = step.protocol();
     timing = step.timing();
     node = step.node();
+    contactUntilMillis = 0;
+    isTouring = false;
     misses = 0;
     ClientLink.Sender sender = new ClientLink.Sender(id, incarnation, timing);
     boolean isWithMinority = Story.isWithMinority(id) && !step.action().isByOperator();
@@ -221,6 +229,16 @@ final class ScriptedClient {
     new Delivery(message, backend.nowMillis() + REPEAT_MILLIS, then).attempt(node);
   }
 
+  private void onAck(int from) {
+    answeredNode = from;
+    contactUntilMillis = backend.nowMillis() + Math.max(3 * timing.intervalMillis(), 10_000);
+    if (isTouring) {
+      isTouring = false;
+      node = from;
+      misses = 0;
+    }
+  }
+
   private int after(int node) {
     return (node + 1) % addresses;
   }
@@ -239,10 +257,13 @@ final class ScriptedClient {
       this.then = then;
     }
 
-    void attempt(int target) {
+    void attempt(int inTurn) {
       if (ofRhythm != rhythm) {
         return;
       }
+      boolean isNewBeat = message.kind() == Kind.BEAT && failures == 0;
+      boolean goesBack = isTouring && isNewBeat && backend.nowMillis() < contactUntilMillis;
+      int target = goesBack && after(inTurn) != answeredNode ? answeredNode : inTurn;
       long attempt = ++attempts;
       long sentMillis = backend.nowMillis();
       awaited = attempt;
@@ -252,8 +273,9 @@ final class ScriptedClient {
               awaited = 0;
               if (outcome == Outcome.ACKNOWLEDGED && message.kind() == Kind.BEAT) {
                 history.add(id, new History.Beat(target, sentMillis, backend.nowMillis()));
+                onAck(target);
               }
-              onOutcome(target, outcome);
+              onOutcome(inTurn, outcome);
             }
           };
       if (lossShare == 0 || random.nextDouble() >= lossShare) {
@@ -268,6 +290,7 @@ final class ScriptedClient {
         misses = hasFailed ? misses + 1 : 0;
         if (misses >= (protocol == Protocol.UDP ? 2 : 1)) {
           node = after(node);
+          isTouring = protocol == Protocol.UDP && node != answeredNode;
           misses = 0;
         }
       }

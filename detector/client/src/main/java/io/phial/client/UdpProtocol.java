@@ -62,6 +62,9 @@ final class UdpProtocol extends ClientProtocol {
   private long repeatedNanos;
   private long ackDueNanos;
   private long answeredNanos;
+  private int answeredNode;
+  // True from a switch to a node that has not answered either, until any node answers.
+  private boolean isTouring;
 
   // A bit mask of the recent datagrams that carry the pending durable report.
   private int carriers;
@@ -180,6 +183,8 @@ final class UdpProtocol extends ClientProtocol {
   private void onWelcome(int node, RegistrationMessage.Welcome welcome, long nowNanos) {
     registration.succeed(welcome, nowNanos);
     int from = node < 0 ? registration.node() : node;
+    answeredNode = from;
+    isTouring = false;
     key = welcome.key();
     tickets.use(welcome.ticket());
     if (session != welcome.session()) {
@@ -233,6 +238,11 @@ final class UdpProtocol extends ClientProtocol {
       return;
     }
     int from = node >= 0 ? node : latest && pending ? pendingNode : tracker.node();
+    answeredNode = from;
+    if (isTouring) {
+      isTouring = false;
+      tracker.redirect(from);
+    }
     // The ack may be for the retry. Use the shorter sample to avoid inflating the timeout.
     boolean again = latest && repeated && from == pendingNode;
     if (!isDurable) {
@@ -381,6 +391,7 @@ final class UdpProtocol extends ClientProtocol {
       tracker.silent();
       // After slow acks the timeout may span two beats. Then both have been missed.
       if (tracker.unanswered() >= 2 || hasWaitedTwice) {
+        isTouring = next != answeredNode && !hasWaitedTwice;
         tracker.redirect(next);
       }
     }
@@ -444,6 +455,9 @@ final class UdpProtocol extends ClientProtocol {
       tickets.send(pendingNode, BeatCodec.quietBeat(key, session, counter));
       return;
     }
+    if (triesAnsweredNodeFirst(nowNanos)) {
+      pendingNode = answeredNode;
+    }
     asked = counter;
     if (!waits) {
       ackDueNanos = nowNanos + ackTimeoutNanos();
@@ -453,6 +467,15 @@ final class UdpProtocol extends ClientProtocol {
     } else {
       tickets.send(pendingNode, latest());
     }
+  }
+
+  /**
+   * The node that answered last may be the only live one, and a tour of the others can outlast the
+   * client's deadline. So that node still gets each beat, and the retries make the tour.
+   */
+  private boolean triesAnsweredNodeFirst(long nowNanos) {
+    boolean getsRetry = tracker.after(tracker.node()) == answeredNode;
+    return isTouring && !getsRetry && !durableReports.isPending() && !isLost(nowNanos);
   }
 
   /** Encodes the latest datagram: the pending durable report or a beat. */
@@ -475,6 +498,7 @@ final class UdpProtocol extends ClientProtocol {
   private boolean asksForAnswer() {
     return (counter - 1) % options.answerEvery() == 0
         || tracker.unanswered() > 0
+        || isTouring
         || durableReports.isPending()
         || !tracker.isRegistered();
   }

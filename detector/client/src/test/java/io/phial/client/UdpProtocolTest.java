@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.Size;
@@ -65,11 +66,12 @@ class UdpProtocolTest {
   }
 
   private UdpProtocol protocol(long seed, int answerEvery) {
+    return protocol(seed, answerEvery, 3);
+  }
+
+  private UdpProtocol protocol(long seed, int answerEvery, int size) {
     List<Endpoint> nodes =
-        List.of(
-            new Endpoint("127.0.0.1", 1),
-            new Endpoint("127.0.0.1", 2),
-            new Endpoint("127.0.0.1", 3));
+        IntStream.rangeClosed(1, size).mapToObj(port -> new Endpoint("127.0.0.1", port)).toList();
     return new UdpProtocol(
         TestOptions.with(
             TestOptions.of("a", nodes, Transport.UDP, SECOND, 5),
@@ -263,6 +265,7 @@ class UdpProtocolTest {
   void shouldMoveOnAfterTwoUnacknowledgedBeats() {
     register();
     beatWithoutAck();
+    ack(1, 1, 0, 0);
     recorder.drain();
     passUntilBeat(0);
     passTime();
@@ -270,6 +273,33 @@ class UdpProtocolTest {
     nextBeat(1);
     passUntilBeat(1);
     assertThat(protocol.status().node().port()).isEqualTo(2);
+  }
+
+  @Test
+  void shouldOfferEachBeatToTheNodeThatAnsweredLastWhileNoOtherAnswers() {
+    outbox.sent.clear();
+    protocol = protocol(1, 1, 5);
+    protocol.start(now);
+    register();
+    while (protocol.status().beats() < 8) {
+      passTime();
+    }
+    assertThat(outbox.sent)
+        .extracting(Sent::node)
+        .containsExactly(0, 1, 0, 1, 0, 2, 0, 2, 0, 3, 0, 3, 0, 4, 0);
+
+    outbox.sent.clear();
+    ack(0, 8, 0, 0);
+    passUntilBeat(0);
+  }
+
+  @Test
+  void shouldStayWithTheFirstNodeThatAnswersAfterTwoHaveFailed() {
+    register();
+    beatUnanswered(3);
+    passUntilBeat(2);
+    ack(2, 3, 0, 0);
+    passUntilBeat(2);
   }
 
   @Test
