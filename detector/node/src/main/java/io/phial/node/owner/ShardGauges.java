@@ -46,6 +46,7 @@ final class ShardGauges {
   private final Map<ToLongFunction<Owner>, AtomicLong> copies = new HashMap<>();
   private final Loop loop;
   private long secondNanos;
+  private boolean hasHadSlots;
   private @Nullable EventLoopLoad load;
 
   ShardGauges(Loop loop) {
@@ -99,6 +100,12 @@ final class ShardGauges {
     blindnessSeen = shard.blindness(nowNanos);
     Blind.since(shard, secondNanos, nowNanos)
         .forEach(it -> blindTimes.merge(it.cause(), it, Blind::with));
+    hasHadSlots |= slotsSeen != 0;
+    if (!hasHadSlots) {
+      // Without a view, a node watches nobody, however well it runs.
+      blindTimes.merge(
+          BlindCause.IMPAIRED, new Blind(BlindCause.IMPAIRED, secondNanos, nowNanos), Blind::with);
+    }
     EventLoopLoad own = load;
     if (own != null) {
       int steps = own.onSecond(nowNanos, shard.pacing().reachNanos());
