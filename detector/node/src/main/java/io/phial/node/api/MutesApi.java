@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /** Serves {@code /v1/mutes} on the API's event loop, and logs who changed what. */
@@ -40,7 +41,7 @@ final class MutesApi {
   private Map<String, Object> list(Rights rights) {
     List<Mute> readable =
         mutes.active().stream().filter(mute -> rights.mayRead(Mutes.scopeOf(mute.id()))).toList();
-    return Map.of("partial", mutes.mayBeOutdated(), "mutes", readable);
+    return new TreeMap<>(Map.of("partial", mutes.mayBeOutdated(), "mutes", readable));
   }
 
   private Future<Outcome> mute(
