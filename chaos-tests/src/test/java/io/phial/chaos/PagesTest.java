@@ -66,7 +66,10 @@ class PagesTest {
   @Test
   void shouldListEveryPageInTheIndex() throws IOException {
     Path index = Path.of("../docs/README.md");
-    assertThat(LINK.matcher(Files.readString(index)).results().map(link -> index.resolveSibling(link.group(1))))
+    assertThat(
+            LINK.matcher(Files.readString(index))
+                .results()
+                .map(link -> index.resolveSibling(link.group(1))))
         .containsAll(pages().stream().filter(page -> !page.equals(index)).toList());
   }
 
