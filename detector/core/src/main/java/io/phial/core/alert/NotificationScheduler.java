@@ -43,6 +43,9 @@ public final class NotificationScheduler {
 
   private static final long REPEAT_MILLIS = 60_000;
 
+  /** See {@link #continueBatch}. */
+  private static final long BATCH_POLLS_MAX = REPEAT_MILLIS / 1_000;
+
   /**
    * An update waits this long at most for a receiver that is back, unless the receiver asks for
    * more.
@@ -151,6 +154,7 @@ public final class NotificationScheduler {
   private boolean hasFailed;
   private long holdUntilMillis;
   private long pendingSinceMillis = -1;
+  private int batchPolls;
   private int failures;
   private @Nullable List<Notification> sending;
 
@@ -204,6 +208,7 @@ public final class NotificationScheduler {
         isMirror ? notification -> false : restOfBurst(pending, nowMillis);
     if (!isProbe && pending.stream().noneMatch(n -> isDue(n, nowMillis) && !waits.test(n))) {
       pendingSinceMillis = -1;
+      batchPolls = 0;
       failures = 0;
       return List.of();
     }
@@ -218,8 +223,10 @@ public final class NotificationScheduler {
     boolean isUrgent =
         pending.stream()
             .anyMatch(n -> n.news() == Update.OPENED && n.alert().kind() == Alert.Kind.BLIND);
+    boolean isBatching = nowMillis < pendingSinceMillis + BATCH_MILLIS;
+    batchPolls += isBatching ? 1 : 0;
     boolean isTime =
-        nowMillis >= pendingSinceMillis + BATCH_MILLIS
+        (!isBatching || batchPolls > BATCH_POLLS_MAX)
             && Math.abs(nowMillis - acceptedAtMillis) >= CHAT_GAP_MILLIS;
     if (nowMillis < notBeforeMillis || !(isUrgent || isTime)) {
       return List.of();
@@ -234,7 +241,16 @@ public final class NotificationScheduler {
             .sorted(Comparator.comparing(Notification::news))
             .toList();
     sending = isMirror ? firstOfEachTenant(due) : due;
+    batchPolls = 0;
     return sending;
+  }
+
+  /**
+   * Counts the wait of the scheduler that this one replaces. Two evaluating nodes may replace their
+   * schedulers every second, and then no batch would ever be complete.
+   */
+  public void continueBatch(NotificationScheduler replaced) {
+    batchPolls = replaced.batchPolls;
   }
 
   /** No tenant waits for the requests that another's thousands of alerts need. */

@@ -153,9 +153,12 @@ public final class AlertSender {
 
   private void begin(AlertReceiver receiver, NotificationScheduler.State state) {
     boolean isMirror = receiver.format().isMirror;
-    schedulers.put(
-        receiver.name(),
-        new NotificationScheduler(isMirror, settings.remind().toMillis(), areTenantsApart, state));
+    var next =
+        new NotificationScheduler(isMirror, settings.remind().toMillis(), areTenantsApart, state);
+    NotificationScheduler replaced = schedulers.put(receiver.name(), next);
+    if (replaced != null) {
+      next.continueBatch(replaced);
+    }
   }
 
   /** Takes new receivers and a new watchdog. A new or changed receiver hears of all open alerts. */

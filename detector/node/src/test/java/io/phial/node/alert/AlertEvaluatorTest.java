@@ -16,6 +16,7 @@ import io.phial.core.health.ExpectedSet;
 import io.phial.core.health.Health;
 import io.phial.core.owner.JobReport;
 import io.phial.core.record.ClientRecord;
+import io.phial.core.replication.Row;
 import io.phial.core.report.Report;
 import io.phial.core.spec.ClientSpec;
 import io.phial.node.config.ConfigException;
@@ -205,6 +206,24 @@ class AlertEvaluatorTest {
     second.clients = Map.of("worker", Health.DEAD);
     events++;
     assertThat(pass(55)).contains("ALERT: worker");
+  }
+
+  @Test
+  void shouldRepeatAndResolveWhileTwoNodesKeepChangingEachOthersAlerts() throws Exception {
+    new Node("n1", 0);
+    Node second = new Node("n2", 0);
+    set("pump", Health.DEAD);
+    set("valve", Health.DEAD);
+    pass(15);
+    second.losesAnswers = true;
+    pass(60);
+
+    set("valve", Health.WELL);
+    assertThat(pass(180)).singleElement().asString().startsWith("RESOLVED");
+    assertThat(pass(300)).isEmpty();
+    assertThat(pager)
+        .hasSizeBetween(4, 10)
+        .allMatch(it -> it.contains("pump") && !it.contains("valve"));
   }
 
   @ParameterizedTest
@@ -485,5 +504,60 @@ class AlertEvaluatorTest {
     assertThat(pass(400)).singleElement().asString().startsWith("RESOLVED");
     nodes.get(id).process.isCutOff = false;
     assertThat(pass(50)).containsExactly("ALERT: pump");
+  }
+
+  @Test
+  void shouldOpenTheAlertOfAGroupOnlyOnceAStartingNodeHadTimeToLoadIt() throws Exception {
+    new Node("n1", 0);
+    groups = List.of(new HealthSurvey.Group("web", "web/", 1, 0, true, false, null));
+    pass(2);
+    nodes.remove("n1").process.kill();
+    pass(120);
+
+    areSlotsMoving = true;
+    new Node("n1", 0);
+    assertThat(pass(14)).isEmpty();
+    assertThat(pass(10)).hasSize(1);
+  }
+
+  @Test
+  void shouldNotTellOfADroppedAlertThatAnotherNodeSavesAgain() throws Exception {
+    Node first = new Node("n1", 0);
+    ReplicatedStore other = new Node("n2", 0).process.replicatedStore;
+    set("pump", Health.DEAD);
+    pass(15);
+    set("pump", Health.WELL);
+    pass(33);
+    Row closed = other.present("alert-state", "client:pump");
+    assertThat(pass(30)).singleElement().asString().startsWith("RESOLVED");
+    assertThat(first.evaluator.rows()).isEmpty();
+
+    other.write(closed.text(), closed.generation() + DAY_MILLIS, other.clock());
+    assertThat(pass(60)).isEmpty();
+    assertThat(first.evaluator.rows()).isEmpty();
+  }
+
+  @Test
+  void shouldRepeatAnotherNodesEndToThePagerButNotForEver() throws Exception {
+    Node first = new Node("n1", 0);
+    new Node("n2", 0);
+    set("pump", Health.DEAD);
+    pass(15);
+    first.process.isFrozen = true;
+    set("pump", Health.WELL);
+    pass(20);
+    set("valve", Health.DEAD);
+    assertThat(pass(20)).as("the chat's next message must wait").containsExactly("ALERT: valve");
+    assertThat(pager).last().asString().contains("pump", "\"closed\"");
+
+    first.process.isFrozen = false;
+    stores.await(first.process.replicatedStore.refresh());
+    pass(60);
+    assertThat(pager)
+        .filteredOn(it -> it.contains("pump"))
+        .isNotEmpty()
+        .allMatch(it -> it.contains("\"closed\""));
+    pass(120);
+    assertThat(pager).noneMatch(it -> it.contains("pump"));
   }
 }
