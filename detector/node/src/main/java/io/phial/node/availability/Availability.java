@@ -198,7 +198,7 @@ public record Availability(
         }
         states.put(Math.max(earliestMillis, sinceMillis), state);
         if (step.atMillis() < earliestMillis) {
-          keepOutage(states, downSinceMillis, sinceMillis);
+          keepOutage(states, downSinceMillis, step);
         }
         downSinceMillis = state == State.DOWN ? sinceMillis : Long.MIN_VALUE;
       }
@@ -210,11 +210,15 @@ public record Availability(
    * Puts an outage at its own dates, which are before the verdict that the logical clock puts
    * first. That one may come from a node that had started without the history.
    */
-  private static void keepOutage(NavigableMap<Long, State> states, long fromMillis, long toMillis) {
+  private static void keepOutage(NavigableMap<Long, State> states, long fromMillis, Step end) {
+    long toMillis = beginningOf(end);
     if (fromMillis >= states.firstKey() && fromMillis < toMillis) {
       states.put(toMillis, Objects.requireNonNull(states.floorEntry(toMillis)).getValue());
       states.subMap(fromMillis, toMillis).clear();
       states.put(fromMillis, State.DOWN);
+      if (end.knownUntilMillis() != 0 && end.knownUntilMillis() < toMillis) {
+        states.put(Math.max(fromMillis, end.knownUntilMillis()), State.UNKNOWN);
+      }
     }
   }
 

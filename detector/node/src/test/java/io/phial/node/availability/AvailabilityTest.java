@@ -10,6 +10,7 @@ import io.phial.node.availability.UnknownPeriods.Cause;
 import io.phial.node.availability.UnknownPeriods.Gap;
 import io.phial.node.database.HistoryReader.Step;
 import io.phial.node.database.HistoryReader.Timeline;
+import io.phial.node.replication.ReplicatedStoresFixture;
 import io.phial.protocol.CheckResults;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -234,5 +235,59 @@ class AvailabilityTest {
             new Availability.Part(20, 5, 0),
             new Availability.Part(0, 25, 0),
             new Availability.Part(0, 5, 20));
+  }
+
+  @Test
+  void shouldKeepAnOutageThatTheLogicalClockPutsAfterALaterVerdict() {
+    assertThat(of(NONE, "0 ALIVE", "80 ALIVE", "30 DEAD 0 20", "60 ALIVE"))
+        .isEqualTo(new Shares(60, 40, 0, 0, 1, 0.6));
+  }
+
+  @Test
+  void shouldNotCountTheUnknownEndOfAMisorderedOutageAsDown() {
+    assertThat(of(NONE, "0 ALIVE", "80 ALIVE", "30 DEAD 0 20", "60 ALIVE 40 60"))
+        .isEqualTo(of(NONE, "0 ALIVE", "30 DEAD 0 20", "60 ALIVE 40 60"));
+    assertThat(of(NONE, "0 ALIVE", "80 ALIVE", "30 DEAD 0 20", "60 ALIVE 1 0"))
+        .isEqualTo(new Shares(60, 0, 0, 40, 0, 1.0));
+  }
+
+  private static UptimeRecorder recorder(ReplicatedStoresFixture.Node node, List<Row> written) {
+    var recorder = new UptimeRecorder(node.replicatedStore, node.id, List::of);
+    node.replicatedStore.listen(
+        rows ->
+            rows.stream()
+                .filter(it -> it.text().kind().equals(UptimeRecorder.KIND))
+                .forEach(written::add));
+    node.aheadMillis = -node.epochMillis();
+    node.start();
+    return recorder;
+  }
+
+  @Test
+  void shouldNotDateACrashInTheFuture() {
+    var stores = new ReplicatedStoresFixture();
+    List<Row> written = new ArrayList<>();
+    UptimeRecorder recorder = recorder(stores.node("n1"), written);
+    stores.pass(40);
+    recorder.onPrevious(List.of(row("n1", "running", 0, 10)), 90);
+    stores.pass(60);
+
+    assertThat(new UnknownPeriods(written, 0, 100, 0).gaps())
+        .containsExactly(new Gap(40, 100, Cause.DOWN));
+  }
+
+  @Test
+  void shouldRecordAFreezeRightBeforeAStop() {
+    var stores = new ReplicatedStoresFixture();
+    List<Row> written = new ArrayList<>();
+    UptimeRecorder recorder = recorder(stores.node("n1"), written);
+    recorder.start();
+    stores.pass(5_000);
+    stores.skip(5_000);
+    recorder.stop();
+    stores.pass(100);
+
+    assertThat(new UnknownPeriods(written, 0, 10_000, 0).gaps())
+        .containsExactly(new Gap(6_000, 10_000, Cause.BLIND));
   }
 }
