@@ -59,21 +59,6 @@ class SimCheckTest {
         "--seed 4515", // a goodbye at nodes that have started with their clocks behind
         "--seed 4649", // the end of an alert, and a restart with a clock a day ahead
         "--seed 1479", // an announced silence, a step of all clocks and a takeover
-        "--seed 79", // a site that fails while no node calls it, and then changes its owner
-        "--seed 201", // the same, after a single failure long before
-        "--seed 100007", // failed checks that wait in a paused node
-        "--seed 100008", // a client that falls silent just before its alert would close
-        "--seed 100031", // a suspicion on one side of a partition, and the DEAD on the other
-        "--seed 100101", // a group's pending time that runs out while no node runs
-        "--seed 100177", // an end that two nodes send, and only one of them drops
-        "--seed 100202", // a repeat that crosses the end from another node
-        "--seed 100220", // a verdict that a stall holds back
-        "--seed 100389", // an outage, and a later verdict with a lower logical clock
-        "--seed 100437", // failed checks on both sides of a partition
-        "--seed 100514", // a beat and a close that have waited for their owner
-        "--seed 100559", // a close after a crash that has lost the last beats
-        "--seed 100620", // a crash that a wrong clock dates ahead
-        "--seed 100632", // a node that is stopped while it is frozen
         "--seed 93", // a DEAD device that returns while the broker is away
         "--seeds 5 --nodes 1 --clients steady --faults pauses",
         "--seeds 5 --nodes 2 --overlap 3 --clients steady --faults freeze"

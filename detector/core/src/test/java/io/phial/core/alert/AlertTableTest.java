@@ -521,4 +521,17 @@ class AlertTableTest {
     pass(5);
     assertThat(open().get(0).reason()).startsWith("20 clients keep reconnecting or restarting");
   }
+
+  @Test
+  void shouldNotCloseWhileTheClientIsSilentAgain() {
+    fail("web");
+    listed.put("web", Health.WELL);
+    pass(29);
+    listed.put("web", Health.UNCERTAIN);
+    pass(10);
+    assertThat(open()).hasSize(1);
+    listed.put("web", Health.WELL);
+    pass(1);
+    assertThat(open()).isEmpty();
+  }
 }

@@ -387,4 +387,60 @@ class CheckResultsTest {
     assertThat(last().to()).isEqualTo(DEAD);
     assertThat((last().onset().sinceNanos() - missedNanos) / MILLI).isBetween(-30L, 0L);
   }
+
+  private void beBlindForFiveSeconds() {
+    f.n1.owner.impaired(true, f.now);
+    f.pass(5_000);
+    f.n1.owner.impaired(false, f.now);
+  }
+
+  private long unknownMillisBeforeDeath() {
+    assertThat(last().to()).isEqualTo(DEAD);
+    return (last().onset().sinceNanos() - last().onset().knownUntilNanos()) / MILLI;
+  }
+
+  @Test
+  void shouldKeepTheUnknownTimeBeforeFailuresAcrossATakeover() {
+    probe("...");
+    beBlindForFiveSeconds();
+    probe("xx");
+    f.pass(600);
+    f.kill(f.n1);
+    probe("xx");
+
+    assertThat(unknownMillisBeforeDeath()).isBetween(4_900L, 5_100L);
+  }
+
+  @Test
+  void shouldNotLetAnOldFailureHideTheUnknownTime() {
+    probe("..x");
+    f.n1.owner.impaired(true, f.now);
+    f.pass(35_000);
+    beBlindForFiveSeconds();
+    probe("xxxx");
+
+    assertThat(unknownMillisBeforeDeath()).isBetween(39_900L, 40_100L);
+  }
+
+  @Test
+  void shouldNotClaimToKnowWhenChecksFailedWhoseResultsHaveWaited() {
+    check(false, false);
+    f.pass(3_000);
+    var results = new CheckResults(2, 0b1, 1_000, "502");
+    f.n3.request(new Report.Checks(new Sender.Named(ID), results), 2 * SECOND);
+    f.n3.request(new Report.Failure(new Sender.Named(ID), "502"));
+
+    assertThat(unknownMillisBeforeDeath()).isBetween(1_900L, 2_100L);
+  }
+
+  @Test
+  void shouldWriteFailedProbesToTheHistoryWhenANodeReturns() {
+    f.n1.owner.shard().nodesAway(1);
+    probe(".x.x.");
+    assertThat(f.listedChecks).isEmpty();
+    f.n1.owner.shard().nodesAway(0);
+
+    assertThat(f.listedChecks).flatMap(SavedChecks::unflushedMillis).hasSize(2);
+    assertThat(failedChecks()).hasSize(2);
+  }
 }

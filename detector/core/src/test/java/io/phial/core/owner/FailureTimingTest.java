@@ -428,4 +428,34 @@ class FailureTimingTest {
     f.pass(9_500);
     assertThat(f.verdict()).isEqualTo(DEAD);
   }
+
+  @Test
+  void shouldNotCountAClientAsUpWhileItsLastBeatAndItsCloseHaveWaited() {
+    var client = f.n3.connect(tcp(1));
+    f.everySecond(10, client::beat);
+    long sentNanos = f.now;
+    f.pass(2_000);
+    client.beat();
+    f.n3.request(new Report.Closed(client.routed.sender(), Report.Closed.Cause.LOST), 2 * SECOND);
+    f.pass(15_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertThat(f.lastEvent().change().onset().knownUntilNanos() - sentNanos)
+        .isBetween(0L, SECOND / 10);
+  }
+
+  @Test
+  void shouldNotDateAClosedConnectionFromBeforeTheBeatsThatACrashHasLost() {
+    var client = f.n3.connect(tcp(1));
+    f.pass(1_200);
+    f.n1.checkpoint();
+    var saved = Map.copyOf(f.timings);
+    f.everySecond(20, client::beat);
+    long beatNanos = f.now;
+    f.timings.putAll(saved);
+    f.kill(f.n1);
+    client.close();
+    f.pass(15_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertThat(f.lastEvent().change().onset().sinceNanos() - beatNanos).isBetween(-SECOND, SECOND);
+  }
 }

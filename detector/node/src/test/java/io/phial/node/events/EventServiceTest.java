@@ -2,10 +2,14 @@ package io.phial.node.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Verdict;
+import io.phial.common.Nanos;
 import io.phial.core.placement.View;
+import io.phial.core.record.Evidence;
 import io.phial.core.replication.ReplicationLane;
 import io.phial.core.replication.Row;
 import io.phial.core.replication.SequenceRange;
+import io.phial.core.shard.VerdictChange;
 import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
@@ -14,6 +18,8 @@ import io.phial.node.events.EventJournal.Start;
 import io.phial.node.owner.ShardsFixture;
 import io.phial.node.replication.ReplicatedStoresFixture;
 import io.vertx.core.Promise;
+import io.vertx.core.json.JsonObject;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -257,5 +263,33 @@ class EventServiceTest {
         ReplicationLane.VERDICTS, new Row.Text("client", "x", "DEAD", "no JSON"), 1);
     n1.say("a", "DEAD");
     assertThat(n2.read()).containsExactly("a DEAD");
+  }
+
+  @Test
+  void shouldDoubtTheTimeSinceTheLastBeatWhenItCorrectsASuspicionToDead() {
+    String client = ShardsFixture.idOf(view, "n1", 0);
+    n1.shards.register(ShardsFixture.udp(client));
+    n1.shards.pass(Duration.ofSeconds(30));
+    n3.process.isCutOff = true;
+    n3.say(client, "SUSPECT");
+    n3.process.isCutOff = false;
+    pass(60);
+
+    Row dead = stores.await(n2.process.replicatedStore.latestVerdicts(1)).get(0);
+    var details = new JsonObject(dead.text().details());
+    assertThat(dead.text().state()).isEqualTo("DEAD");
+    assertThat(details.getLong("since")).isEqualTo(dead.atMillis());
+    assertThat(details.getLong("knownUntil")).isEqualTo(dead.atMillis() - 30_000);
+  }
+
+  @Test
+  void shouldDateAVerdictThatWasHeldBackFromItsCause() {
+    var onset = new VerdictChange.Onset(0, 0);
+    var change =
+        new VerdictChange(
+            "a", Verdict.ALIVE, Verdict.DEAD, Evidence.REPORTED, Evidence.BEAT, 0, "why", 0, onset);
+
+    assertThat(VerdictEvent.Basis.of(change, false, 10_000, 2 * Nanos.SECOND).sinceMillis())
+        .isEqualTo(8_000);
   }
 }

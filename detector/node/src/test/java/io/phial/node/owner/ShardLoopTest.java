@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Transport;
 import io.phial.Verdict;
+import io.phial.common.Nanos;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.ProlongedBlindness;
 import io.phial.core.placement.View;
@@ -76,6 +77,21 @@ class ShardLoopTest {
       fresh.pass(Duration.ofMillis(10));
     }
     return fresh.nowNanos - beaten;
+  }
+
+  @Test
+  void shouldCountAsBlindUntilItsFirstView() {
+    var node = new ShardsFixture("n1", new RecordingViewStore());
+    node.pass(Duration.ofSeconds(10));
+    assertThat(node.shards.takeBlindTimes())
+        .anyMatch(
+            it ->
+                it.cause() == BlindCause.IMPAIRED
+                    && it.untilNanos() - it.sinceNanos() > 8 * Nanos.SECOND);
+
+    node.adopt(view);
+    node.pass(Duration.ofSeconds(10));
+    assertThat(node.shards.takeBlindTimes()).noneMatch(it -> it.cause() == BlindCause.IMPAIRED);
   }
 
   @Test
