@@ -118,7 +118,7 @@ class OpenApiPropertyTest {
       beat("shop/web-0");
       if (name.equals("raiseFormatLevel")) {
         assertThat(send(new Call(name, Map.of(), 0))).isEqualTo(400);
-        assertThat(send(new Call(name, Map.of("level", "2"), 0))).isEqualTo(200);
+        assertThat(send(new Call(name, Map.of("level", "3"), 0))).isEqualTo(200);
         assertThat(send(new Call(name, Map.of("level", "255"), 0))).isEqualTo(409);
         continue;
       }
