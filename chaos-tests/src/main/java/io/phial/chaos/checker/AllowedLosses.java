@@ -19,6 +19,9 @@ final class AllowedLosses {
 
   private static final long SAMPLE_MILLIS = 250;
 
+  /** A refusal that follows an acknowledgement this soon answers the same beat. */
+  private static final long REFUSAL_MILLIS = 100;
+
   private AllowedLosses() {}
 
   /** True if no node has an event at the end, and its judge crashed before it had to be saved. */
@@ -218,13 +221,18 @@ final class AllowedLosses {
         .findFirst();
   }
 
-  /** Beats get lost during a takeover. Those that a node answers for longer must count. */
+  /**
+   * Beats get lost during a takeover. Those that a node answers for longer must count, unless it
+   * refuses the client right after each answer, as it does while it starts.
+   */
   private static boolean hasKeptBeating(
       History history, String id, long fromMillis, long untilMillis) {
+    List<Long> refusals = history.sentAwayMillis(id);
     long[] answered =
         history.beats(id).stream()
             .mapToLong(History.Beat::answeredMillis)
             .filter(at -> at > fromMillis + UNSAVED_MILLIS && at <= untilMillis)
+            .filter(at -> refusals.stream().noneMatch(it -> it >= at && it <= at + REFUSAL_MILLIS))
             .toArray();
     return answered.length > 0
         && answered[answered.length - 1] - answered[0] > AllowedDelays.RETURN_MILLIS;

@@ -202,6 +202,19 @@ class CheckerTest {
   }
 
   @Test
+  void shouldWantALostServiceRegisteredAgainUnlessItsBeatsWereRefused() {
+    for (boolean isRefused : List.of(false, true)) {
+      Client client = running().fault(NodeFault.Kind.KILL_ALL, 1, 15).beats(4, 13).does(14, HANG);
+      client.history.crashed(0, 1_000);
+      for (long at = 4_001; isRefused && at < 14_000; at += 1_000) {
+        client.history.sentAway(ID, at);
+      }
+      client.history.add(new History.Snapshot(0, 100_000, Map.of(), List.of()));
+      assertThat(Checker.check(client.history).hasPassed()).isEqualTo(isRefused);
+    }
+  }
+
+  @Test
   void shouldWantAServiceRegisteredIfItsStartIsDurable() {
     assertThat(forgotten(39, CRASH).event(39, "ALIVE").check("not listed").findings())
         .extracting(Finding::rule)
