@@ -66,9 +66,9 @@ public record Availability(
   private static final Comparator<Step> ORDER =
       Comparator.comparingLong(Step::clock)
           .thenComparingLong(Step::atMillis)
+          .thenComparing(Step::verdict)
           .thenComparingLong(Step::sinceMillis)
-          .thenComparingLong(Step::knownUntilMillis)
-          .thenComparing(Step::verdict);
+          .thenComparingLong(Step::knownUntilMillis);
 
   private enum State {
     UP,

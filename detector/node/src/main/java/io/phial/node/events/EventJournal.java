@@ -48,7 +48,16 @@ public final class EventJournal {
   private static final int NODES_MAX = 4_096;
 
   /** An event, and the clock that orders it among those about the same client. */
-  public record Stamped(VerdictEvent event, long clock) {}
+  public record Stamped(VerdictEvent event, long clock) {
+    /**
+     * Two nodes may use the same clock. All nodes break that tie as the availability does, so the
+     * owner sees whether it must correct the last event.
+     */
+    static final Comparator<Stamped> ORDER =
+        Comparator.comparingLong(Stamped::clock)
+            .thenComparingLong(it -> it.event.atEpochMillis())
+            .thenComparing(it -> it.event.to());
+  }
 
   /**
    * An event in the ring.
@@ -60,6 +69,10 @@ public final class EventJournal {
       VerdictEvent event, long clock, long addedClock, long completeClock, boolean late) {
     Entry(Stamped stamped, long addedClock, long completeClock, boolean late) {
       this(stamped.event, stamped.clock, addedClock, completeClock, late);
+    }
+
+    Stamped stamped() {
+      return new Stamped(event, clock);
     }
   }
 
@@ -175,13 +188,13 @@ public final class EventJournal {
     for (Stamped next : events) {
       VerdictEvent event = next.event;
       Entry known = event.kind() == VerdictEvent.Kind.CLIENT ? newest.get(event.id()) : null;
-      if (known == null || known.clock < next.clock) {
+      if (known == null || Stamped.ORDER.compare(known.stamped(), next) < 0) {
         overtaking.remove(event.id());
         if (!repeats(event)) {
           keep(new Entry(next, nowClock, completeClock, false));
         }
       } else if (!known.event.to().equals(event.to())) {
-        overtaking.put(event.id(), new Stamped(known.event, known.clock));
+        overtaking.put(event.id(), known.stamped());
         keep(new Entry(next, nowClock, completeClock, true));
       }
     }

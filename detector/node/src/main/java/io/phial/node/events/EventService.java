@@ -168,7 +168,7 @@ public final class EventService {
         events.add(new Stamped(event, row.clock()));
       }
     }
-    events.sort(Comparator.comparingLong(Stamped::clock));
+    events.sort(Stamped.ORDER);
     return events;
   }
 

@@ -60,6 +60,17 @@ public class EventJournalTest {
     return times(journal, start.position());
   }
 
+  @Test
+  void shouldEndWithTheSameEventOnAllNodesWhenTwoHaveTheSameClock() {
+    Stamped alive = about(VerdictEvent.Kind.CLIENT, "c", "ALIVE", 5);
+    Stamped suspect = about(VerdictEvent.Kind.CLIENT, "c", "SUSPECT", 5);
+    for (List<Stamped> arrivals : List.of(List.of(alive, suspect), List.of(suspect, alive))) {
+      EventJournal journal = journal(8);
+      arrivals.forEach(one -> journal.add(List.of(one), 6));
+      assertThat(journal.newestAbout("c")).isEqualTo(suspect.event());
+    }
+  }
+
   @Property(seed = "11", tries = 200)
   void shouldCountExactlyWhatASlowReaderMissed(
       @ForAll @IntRange(min = 1, max = 20) int capacity,
