@@ -20,6 +20,9 @@ import java.util.Set;
  * learns nothing from them, and their silence is blind time. Use it only on the shard's thread.
  */
 public final class ProbeResultHandler {
+  /** An owner drops its running calls with its slots, so results stop before a takeover begins. */
+  private static final long LOST_RESULTS_NANOS_MAX = 10 * Nanos.SECOND;
+
   private final ShardClock clock;
   private final ClientTable clients;
   private final ClientJudge judge;
@@ -132,11 +135,12 @@ public final class ProbeResultHandler {
 
   /** A result that differs from the last one may have been true ever since the calls stopped. */
   private long gapNanos(int row, long beganNanos) {
-    // A record may be much older than the last call of the previous owner.
+    // A record may be much older than the last call of the previous owner, above all a DEAD one.
+    long lostNanos = judge.verdict(row).isOver() ? 0 : LOST_RESULTS_NANOS_MAX;
     long fromNanos =
         Nanos.later(
             clients.lastArrivalNanos(row) + clients.intervalNanos(row),
-            judge.blind().startBefore(beganNanos));
+            judge.blind().startBefore(beganNanos) - lostNanos);
     return Math.max(0, beganNanos - fromNanos);
   }
 

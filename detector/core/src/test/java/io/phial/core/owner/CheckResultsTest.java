@@ -213,6 +213,18 @@ class CheckResultsTest {
   }
 
   @Test
+  void shouldNotCountATargetAsUpWhileItsLastOwnerHadNoResult() {
+    probe("...");
+    long missedNanos = f.now + SECOND;
+    f.pass(4_000);
+    f.kill(f.n1);
+    probe("xxxx");
+
+    assertThat(f.verdicts()).containsExactly(ALIVE, DEAD);
+    assertThat((last().onset().knownUntilNanos() - missedNanos) / MILLI).isBetween(-3_000L, 20L);
+  }
+
+  @Test
   void shouldNotClaimToKnowWhenAClientCameBackWhileItsOwnerWasBlind() {
     check(false, false);
     f.pass(30_000);
