@@ -48,7 +48,8 @@ public final class FailedCheckRows {
               details -> {
                 for (Object after : details.getJsonArray("afterMs")) {
                   long millis = details.getLong("since") + ((Number) after).longValue();
-                  checks.put(millis, millis + details.getLong("intervalMs"));
+                  // One owner may have ended it early, and another listed it in full.
+                  checks.merge(millis, millis + details.getLong("intervalMs"), Math::min);
                 }
                 return true;
               });

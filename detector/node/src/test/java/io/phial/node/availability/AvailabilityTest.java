@@ -127,6 +127,18 @@ class AvailabilityTest {
   }
 
   @Test
+  void shouldCountTheShorterCopyOfAFailedCheckInAnyOrder() {
+    List<Row> rows = new ArrayList<>();
+    for (int millis : List.of(5, 2, 5)) {
+      String details =
+          JsonObject.of("since", 10, "intervalMs", millis, "afterMs", List.of(0)).encode();
+      rows.add(new Row(1, 1, 0, 0, 0, 10, "n1", new Row.Text("checks", "web", "", details)));
+    }
+    assertThat(FailedCheckRows.stretches(new Timeline(List.of(), rows, null)))
+        .isEqualTo(Map.of(10L, 12L));
+  }
+
+  @Test
   void shouldCountAGroupAsDownBelowTheMinimumThatItHadThen() {
     var both =
         Map.of(
