@@ -54,6 +54,9 @@ public final class CheckTable {
     /** True if the service was found ALIVE during its present failures in a row. */
     boolean wasInterrupted;
 
+    /** For how long a DEAD service had been passing its checks when it told of that. */
+    long passingNanos;
+
     /** When the last failure began that was counted, and how much of a further one has added up. */
     long countedMillis;
 
@@ -159,6 +162,10 @@ public final class CheckTable {
       var results =
           new CheckResults(
               told.count(), told.failed(), told.periodMillis(), cut(row, told.cause()));
+      if (entry != null && isNext && isOver(row) && entry.window.isFailing()) {
+        long passes = Math.min(added, Long.numberOfTrailingZeros(told.failed()));
+        entry.passingNanos = Math.max(0, passes - 1) * told.periodMillis() * MILLI;
+      }
       update(row, results, (int) Math.min(added, Long.SIZE), atNanos)
           .window
           .onRegularResults(waitedNanos);
@@ -240,11 +247,18 @@ public final class CheckTable {
     return clients.verdict(row).isOver();
   }
 
+  /** Returns how long ago a DEAD service recovered, by its own results; or 0. */
+  public long passingNanos(int row) {
+    Entry entry = entry(row);
+    return entry == null ? 0 : entry.passingNanos;
+  }
+
   /** No outage reaches back beyond an ALIVE, so the failures before it must count by themselves. */
   public void onAlive(int row) {
     Entry entry = entry(row);
     if (entry != null) {
       entry.wasInterrupted = entry.window.isFailing();
+      entry.passingNanos = 0;
     }
   }
 

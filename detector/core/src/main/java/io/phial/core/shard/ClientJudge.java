@@ -611,11 +611,12 @@ final class ClientJudge {
       return new Onset(to == Verdict.UNKNOWN ? missedNanos : probe.blindSinceNanos, nowNanos);
     } else if ((to == Verdict.ALIVE || to == Verdict.LEFT) && !isJob(row)) {
       // Its report may have waited for as long as this node was blind.
+      long sinceNanos = nowNanos - checks.passingNanos(row);
       return new Onset(
           probe == null || to == Verdict.LEFT
-              ? blindSinceNanos(row, nowNanos)
+              ? Nanos.earlier(sinceNanos, blindSinceNanos(row, nowNanos))
               : nowNanos - probe.gapNanos,
-          nowNanos);
+          sinceNanos);
     } else if (to == Verdict.UNKNOWN && !isJob(row) && !verdict(row).isOver()) {
       long knownNanos = knownUntilNanos(row, missedNanos);
       return new Onset(knownNanos, knownNanos);

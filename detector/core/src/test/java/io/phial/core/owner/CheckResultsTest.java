@@ -264,6 +264,23 @@ class CheckResultsTest {
     assertThat(f.verdict()).isEqualTo(ALIVE);
   }
 
+  @Test
+  void shouldDateTheReturnOfAnAgentFromItsFirstPass() {
+    Sender first = f.n3.connect(tcp(1)).routed.sender();
+    own = new CheckResults(5, 0b1111, 1_000, "answered 502");
+    f.n3.send(new Report.Checks(first, own));
+    f.n3.request(new Report.Failure(first, own.describe()));
+    f.pass(3_000);
+    ClusterFixture.Connection second = f.n3.connect(tcp(1));
+    f.n3.send(new Report.Checks(second.routed.sender(), own.after("").after("").after("")));
+    assertThat((last().atNanos() - last().onset().sinceNanos()) / MILLI).isBetween(2_000L, 2_030L);
+
+    f.pass(40_000);
+    second.beat();
+    assertThat(last().from()).isEqualTo(DEAD);
+    assertThat(last().onset().sinceNanos()).isEqualTo(last().atNanos());
+  }
+
   private static Report slowly(String problem) {
     var spec = new ClientSpec(ID, 0, 0, Transport.UDP, 300 * SECOND, false);
     return new Report.Probed(spec, ((Report.Probed) probed(problem)).result(), 4, 0);
