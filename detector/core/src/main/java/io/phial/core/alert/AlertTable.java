@@ -273,7 +273,7 @@ public final class AlertTable {
       @Nullable Incident incident) {
     /** Returns when its subject recovered, or else when it closed; 0 if neither has happened. */
     public long recoveredAtMillis() {
-      if (incident != null && !hasOtherCause) {
+      if (incident != null && (!hasOtherCause || incident.toMillis() > steadyAtMillis)) {
         return incident.toMillis();
       }
       return steadyAtMillis == 0 ? alert.closedAtMillis() : steadyAtMillis;

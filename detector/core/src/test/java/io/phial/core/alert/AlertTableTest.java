@@ -177,6 +177,19 @@ class AlertTableTest {
   }
 
   @Test
+  void shouldNotEndACrashLoopBeforeItsLastDowntime() {
+    fail("web");
+    listed.put("web", Health.RESTARTING);
+    pass(10);
+    listed.put("web", Health.WELL);
+    pass(10);
+    var incident = new Incident(nowMillis - 20_000, nowMillis - 2_000, 14_000, 2, 0);
+    table.onMeasured(table.rows().get(0), incident);
+
+    assertThat(table.rows().get(0).recoveredAtMillis()).isEqualTo(incident.toMillis());
+  }
+
+  @Test
   void shouldKeepTheMachineOfAClientAndNameThatOfAGroupedAlertOnlyWhileAllShareIt() {
     machines.putAll(Map.of("db/0", "m1", "db/1", "m2", "web/20", "m2"));
     IntStream.range(0, 20).forEach(i -> machines.put("web/" + i, "m1"));
