@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Nobody can write that the whole cluster was down, and a node that crashed may never return. So
  * the rows prove that a node was running, and any time without a proof is unknown. A node writes a
  * proof when it stops, once a day, and whenever another node reports a start or a blind time. After
- * a crash, the next process on its disk writes the last one.
+ * a crash, the next process on its disk writes the last one. A proof also names the blind times
+ * that go on, so that a crash cannot turn them into watched time.
  */
 public final class UptimeRecorder {
   /** The kind of these rows. Their subject is the id of a node. */
@@ -87,6 +88,9 @@ public final class UptimeRecorder {
   private final Map<BlindCause, Blind> blind = new EnumMap<>(BlindCause.class);
   private final Map<BlindCause, Long> writtenUntilNanos = new EnumMap<>(BlindCause.class);
 
+  /** When each blind time began that the last proof names. */
+  private Map<BlindCause, Long> ongoingSinceNanos = Map.of();
+
   private boolean isRunning;
   private boolean isProofDue;
   private long sinceMillis;
@@ -125,6 +129,14 @@ public final class UptimeRecorder {
         atMillis = Math.min(atMillis, replicatedStore.epochMillis());
       }
       append(row(last.text().subject(), CRASHED, details(since, reason), atMillis));
+      for (BlindCause cause : BlindCause.values()) {
+        Long fromMillis =
+            RowJsonParser.read(
+                last, it -> it.getJsonObject(BLIND, JsonObject.of()).getLong(cause.name()));
+        if (fromMillis != null) {
+          append(row(last.text().subject(), BLIND, details(cause, fromMillis, since), atMillis));
+        }
+      }
     }
   }
 
@@ -225,6 +237,19 @@ public final class UptimeRecorder {
         write(one);
       }
     }
+    Map<BlindCause, Long> ongoing = new EnumMap<>(BlindCause.class);
+    blind.values().stream()
+        .filter(this::needsRow)
+        .forEach(one -> ongoing.put(one.cause, one.sinceNanos));
+    if (!ongoing.keySet().equals(ongoingSinceNanos.keySet())) {
+      ongoingSinceNanos = ongoing;
+      prove(RUNNING);
+    }
+  }
+
+  /** Every node is blind for a moment when it starts. */
+  private boolean needsRow(Blind one) {
+    return isLong(one) && millisOf(one.untilNanos) - sinceMillis >= BLIND_MILLIS_MIN;
   }
 
   private static boolean isLong(Blind one) {
@@ -234,8 +259,7 @@ public final class UptimeRecorder {
   private void write(Blind one) {
     Long before = writtenUntilNanos.put(one.cause, one.untilNanos);
     boolean isNew = before == null || before != one.untilNanos;
-    // Every node is blind for a moment when it starts.
-    if (isNew && isLong(one) && millisOf(one.untilNanos) - sinceMillis >= BLIND_MILLIS_MIN) {
+    if (isNew && needsRow(one)) {
       append(row(one));
     }
   }
@@ -247,19 +271,29 @@ public final class UptimeRecorder {
   }
 
   private Row proof(String state) {
-    return row(selfId, state, JsonObject.of("since", sinceMillis), tickMillis);
+    JsonObject details = JsonObject.of("since", sinceMillis);
+    if (state.equals(RUNNING) && !ongoingSinceNanos.isEmpty()) {
+      JsonObject ongoing = new JsonObject();
+      ongoingSinceNanos.forEach((cause, nanos) -> ongoing.put(cause.name(), millisOf(nanos)));
+      details.put(BLIND, ongoing);
+    }
+    return row(selfId, state, details, tickMillis);
   }
 
   private Row row(Blind one) {
-    long fromMillis = millisOf(one.sinceNanos);
-    boolean isStart = one.cause == BlindCause.IMPAIRED && fromMillis < sinceMillis;
-    JsonObject details = details(fromMillis, isStart ? "this node was starting" : one.cause.text());
-    return row(selfId, BLIND, details.put("cause", one.cause.name()), millisOf(one.untilNanos));
+    JsonObject details = details(one.cause, millisOf(one.sinceNanos), sinceMillis);
+    return row(selfId, BLIND, details, millisOf(one.untilNanos));
   }
 
   private Row row(String node, String state, JsonObject details, long atMillis) {
     return new Row(
         0, 0, 0, 0, 0, atMillis, selfId, new Row.Text(KIND, node, state, details.encode()));
+  }
+
+  private static JsonObject details(BlindCause cause, long fromMillis, long startMillis) {
+    boolean isStart = cause == BlindCause.IMPAIRED && fromMillis < startMillis;
+    return details(fromMillis, isStart ? "this node was starting" : cause.text())
+        .put("cause", cause.name());
   }
 
   private static JsonObject details(long sinceMillis, String reason) {

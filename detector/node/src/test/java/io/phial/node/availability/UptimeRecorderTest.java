@@ -1,0 +1,44 @@
+package io.phial.node.availability;
+
+import static io.phial.common.Nanos.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.blind.BlindCause;
+import io.phial.core.replication.Row;
+import io.phial.node.availability.UptimeRecorder.Blind;
+import io.phial.node.replication.ReplicatedStore;
+import io.phial.node.replication.ReplicatedStoresFixture;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class UptimeRecorderTest {
+  @ParameterizedTest
+  @ValueSource(longs = {5, 20})
+  void shouldKeepTheBlindTimeOfANodeThatCrashesAfter20Seconds(long blindSeconds) {
+    var stores = new ReplicatedStoresFixture();
+    ReplicatedStore store = stores.node("n1").start().replicatedStore;
+    List<Row> latest = new ArrayList<>();
+    store.listen(rows -> rows.forEach(row -> latest.add(0, row)));
+    long startNanos = store.loop().nowNanos();
+    long startMillis = store.epochMillis();
+    Supplier<List<Blind>> shards =
+        () ->
+            store.loop().nowNanos() - startNanos > blindSeconds * SECOND
+                ? List.of()
+                : List.of(new Blind(BlindCause.PARTITION, startNanos, store.loop().nowNanos()));
+    new UptimeRecorder(store, "n1", shards).start();
+    stores.pass(20_000);
+    long crashMillis = store.epochMillis();
+
+    new UptimeRecorder(store, "n1", List::of).onPrevious(List.copyOf(latest), crashMillis);
+    stores.pass(500);
+
+    assertThat(new UnknownPeriods(latest, startMillis, crashMillis, 0).gaps())
+        .containsExactly(
+            new UnknownPeriods.Gap(
+                startMillis, startMillis + blindSeconds * 1_000, UnknownPeriods.Cause.BLIND));
+  }
+}
