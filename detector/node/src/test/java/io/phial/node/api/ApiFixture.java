@@ -27,7 +27,7 @@ public final class ApiFixture implements AutoCloseable {
           0,
           -1,
           64,
-          Duration.ofSeconds(30),
+          Duration.ofSeconds(90),
           Duration.ofSeconds(20),
           2,
           Duration.ofMillis(100),

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RecordingViewStore implements ViewStore {
   /** Stands in for the disks. */
-  public final Map<String, ServiceState> states = new TreeMap<>();
+  public final Map<String, ServiceState> states = new ConcurrentSkipListMap<>();
 
   public final List<View> written = new ArrayList<>();
   public final Map<Integer, byte[]> timings = new TreeMap<>();

@@ -49,6 +49,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -67,7 +68,7 @@ public final class ShardsFixture {
   public final RecordingBus bus = new RecordingBus();
   public final SlotOwners slotOwners;
   public final Shards shards;
-  final List<VerdictEvent> events = new ArrayList<>();
+  final List<VerdictEvent> events = Collections.synchronizedList(new ArrayList<>());
   long nowNanos;
 
   /** The time that passes while an event is published. */
