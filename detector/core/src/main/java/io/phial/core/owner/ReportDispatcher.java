@@ -110,7 +110,7 @@ final class ReportDispatcher {
       // Without the record, "no such client" might be wrong, and the durable report would be lost.
       return mayBeKnown && Owner.isDurable(report) ? Status.NOT_NOW : Status.UNKNOWN;
     } else if (report instanceof Report.Will will) {
-      return thirdParties.onWill(will, row, nowNanos);
+      return thirdParties.onWill(delivery, will, row, nowNanos);
     } else if (report instanceof Report.Closed closed) {
       return connections.onClosed(delivery, closed, row, nowNanos);
     } else if (report instanceof Report.Goodbye goodbye) {

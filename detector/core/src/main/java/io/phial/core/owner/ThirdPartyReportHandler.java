@@ -121,13 +121,13 @@ final class ThirdPartyReportHandler extends ReportHandler {
             || spec.intervalNanos() > shard.spec(row).intervalNanos());
   }
 
-  Reply onWill(Report.Will will, int row, long nowNanos) {
+  Reply onWill(Delivery delivery, Report.Will will, int row, long nowNanos) {
     if (!isOpenToBroker(row)) {
       return Status.REPLACED;
     } else if (senders.isViaBroker(row) && will.isRetained()) {
       shard.broker().onRetainedWill(row);
     } else if (senders.isViaBroker(row)) {
-      shard.broker().onWill(row, nowNanos);
+      shard.onLateClose(row, delivery.earliestNanos(), nowNanos);
     }
     return Reply.APPLIED;
   }

@@ -174,13 +174,6 @@ public final class BrokerMessageHandler {
     }
   }
 
-  /** Records a last will that the broker has just published. */
-  public void onWill(int row, long nowNanos) {
-    storage.check(row);
-    clock.input(nowNanos);
-    judge.closed(row);
-  }
-
   /** Returns whether the interval of a client is declared rather than learned. */
   public boolean isDeclared(int row) {
     return clients.is(row, RowFlags.DECLARED);

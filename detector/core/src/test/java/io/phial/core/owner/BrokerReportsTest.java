@@ -96,6 +96,19 @@ class BrokerReportsTest {
   }
 
   @Test
+  void shouldNotCountADeviceAsUpWhileItsWillWaited() {
+    f.n3.request(MESSAGE);
+    f.pass(4_000);
+    long willNanos = f.now - 3 * SECOND;
+    f.n3.request(MESSAGE, 3 * SECOND);
+    f.n3.request(WILL, 3 * SECOND);
+    f.pass(15_000);
+
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertThat(f.lastEvent().change().onset().knownUntilNanos() - willNanos).isLessThan(SECOND);
+  }
+
+  @Test
   void shouldNotReviveTheDeadWithAMessageFromAStall() {
     f.n3.request(MESSAGE);
     f.n3.request(WILL);

@@ -185,7 +185,7 @@ class BrokerMessageHandlerTest {
 
   @Test
   void shouldBeDeadWithinFourSecondsOfAWill() {
-    broker.onWill(f.register(spec(60)), f.now);
+    f.shard.onClosed(f.register(spec(60)), f.now);
     connected(4);
     assertThat(f.verdicts("plug")).containsExactly(ALIVE, SUSPECT, DEAD);
   }
@@ -209,7 +209,7 @@ class BrokerMessageHandlerTest {
   void shouldBeDeadAtIntervalPlusGrace() {
     int row = f.register(spec(60).withGrace(20 * SECOND));
     publish(row, 3, 60);
-    broker.onWill(row, f.now);
+    f.shard.onClosed(row, f.now);
     connected(79);
     assertThat(f.verdicts("plug")).containsExactly(ALIVE, SUSPECT);
     connected(2);
@@ -318,7 +318,7 @@ class BrokerMessageHandlerTest {
   void shouldGiveAMassFailureWithWillsTimeToReconnect() {
     for (int i = 0; i < 30; i++) {
       ClientSpec plug = new ClientSpec("plug-" + i, 0, 0, Transport.UDP, 0, false);
-      broker.onWill(f.register(plug.withPreferences(IntervalPreferences.BROKER)), f.now);
+      f.shard.onClosed(f.register(plug.withPreferences(IntervalPreferences.BROKER)), f.now);
     }
     connected(14);
     assertThat(f.shard.count(SUSPECT)).isEqualTo(30);
