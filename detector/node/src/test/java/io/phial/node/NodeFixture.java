@@ -145,7 +145,7 @@ public final class NodeFixture {
 
   /** Returns all events that a node has received since it started. */
   static Stream<VerdictEvent> events(PhialNode node) {
-    return node.events().read(EventJournal.FIRST, 10_000).items().stream()
+    return node.events().read(EventJournal.FIRST, node.events().capacity()).items().stream()
         .flatMap(item -> Stream.ofNullable(item.event()));
   }
 
