@@ -4,9 +4,11 @@
 {{- if le (float64 .Values.terminationGracePeriodSeconds) $seconds -}}
 {{- fail (printf "terminationGracePeriodSeconds must be more than node.stopTimeout, %s: a node that is killed while it drains is declared DEAD" $stop) -}}
 {{- end -}}
+{{- if .Release.IsUpgrade -}}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "phial.fullname" .) -}}
 {{- if dig "metadata" "labels" "app.kubernetes.io/version" "" $installed | hasPrefix "0.2." -}}
 {{- fail "Phial 0.2 cannot be upgraded one node at a time; stop all nodes first, as docs/guides/upgrading.md describes" -}}
+{{- end -}}
 {{- end -}}
 {{- $keyFiles := dict "gossip" "keys" "clients" "secret" "webhooks" "secret" -}}
 {{- if not .Values.auth.open }}{{ $_ := set $keyFiles "jwks" "keys" }}{{ end -}}
