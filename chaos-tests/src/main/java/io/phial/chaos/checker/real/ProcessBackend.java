@@ -93,7 +93,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
   private final @Nullable Mosquitto broker;
   private volatile long originMillis;
   private boolean isOver;
-  private @Nullable Sites sites;
+  private @Nullable SiteServer sites;
   private long counts;
 
   ProcessBackend(
@@ -114,7 +114,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
 
   /** Gives the run its sites, at an address that the nodes reach. Call it before {@link #play}. */
   void serveSites(String host) {
-    sites = new SiteServer(vertx, host, nodes, this, history);
+    sites = new SiteServer(host, nodes, this, history);
   }
 
   @Override
@@ -422,5 +422,8 @@ final class ProcessBackend implements Backend, AutoCloseable {
   @Override
   public void close() {
     vertx.close().await();
+    if (sites != null) {
+      sites.close();
+    }
   }
 }
