@@ -69,9 +69,6 @@ public final class ProbeScheduler {
 
   private static final long LATE_SHOWN_NANOS = 60 * SECOND;
 
-  /** While calls run, the loop looks this often whether it has stalled. */
-  private static final long WATCH_MILLIS = 250;
-
   private static final ProbeResult STOOD_STILL =
       new ProbeResult(Outcome.NOT_MADE, "this node stood still during the call");
   private static final ProbeResult NO_REPLY = new ProbeResult(Outcome.NOT_MADE, "no reply");
@@ -136,10 +133,6 @@ public final class ProbeScheduler {
       new LruMap<>(CERTIFICATES_MAX);
 
   private long answeredNanos;
-  private int running;
-  private boolean isWatching;
-  private long watchedNanos;
-  private long stalledNanos;
 
   /** Creates a scheduler without targets, which makes at most so many calls at once. */
   public ProbeScheduler(
@@ -218,39 +211,46 @@ public final class ProbeScheduler {
   /** The result comes on the loop, and never fails. */
   private Future<ProbeResult> call(String id, ProbeTarget target) {
     List<Long> ends = Collections.synchronizedList(new ArrayList<>());
-    running++;
-    long beforeNanos = noteStalls();
+    var stalls = new StallWatch(target.timeout().toMillis());
     return onLoop(
             Future.succeededFuture()
                 .compose(start -> port.call(ClientIds.tenant(id), target, ends::add)))
         .otherwise(defect -> new ProbeResult(Outcome.NOT_MADE, "internal error: " + defect))
         .map(
             result -> {
-              boolean hasStalled = noteStalls() - beforeNanos > target.timeout().toNanos() / 4;
-              running--;
+              boolean hasStalled = stalls.end() > target.timeout().toNanos() / 4;
               onCertificates(id, target, ends);
               return hasStalled && result.outcome() == Outcome.NO_ANSWER ? STOOD_STILL : result;
             });
   }
 
-  /** Returns for how long the loop has stalled during all calls so far. */
-  private long noteStalls() {
-    long nowNanos = loop.nowNanos();
-    long lateNanos = nowNanos - watchedNanos - WATCH_MILLIS * MILLI;
-    stalledNanos += isWatching && lateNanos > WATCH_MILLIS * MILLI ? lateNanos : 0;
-    watchedNanos = nowNanos;
-    if (!isWatching) {
-      isWatching = true;
-      loop.later(WATCH_MILLIS, this::watch);
-    }
-    return stalledNanos;
-  }
+  /** Adds up how long the loop stalls during one call, which needs several of its turns. */
+  private final class StallWatch {
+    private final long stepMillis;
+    private long lookedNanos = loop.nowNanos();
+    private long stalledNanos;
+    private boolean isOver;
 
-  private void watch() {
-    noteStalls();
-    isWatching = running > 0;
-    if (isWatching) {
-      loop.later(WATCH_MILLIS, this::watch);
+    StallWatch(long timeoutMillis) {
+      stepMillis = Math.max(10, timeoutMillis / 10);
+      loop.later(stepMillis, this::look);
+    }
+
+    private void look() {
+      long nowNanos = loop.nowNanos();
+      long lateNanos = nowNanos - lookedNanos - stepMillis * MILLI;
+      stalledNanos += lateNanos > stepMillis * MILLI ? lateNanos : 0;
+      lookedNanos = nowNanos;
+      if (!isOver) {
+        loop.later(stepMillis, this::look);
+      }
+    }
+
+    /** Returns the sum, in nanoseconds. */
+    long end() {
+      isOver = true;
+      look();
+      return stalledNanos;
     }
   }
 

@@ -52,6 +52,9 @@ class ProbeSchedulerTest implements Loop, ProbeScheduler.Port {
   /** If it is set, this decides what the call of a node gets. */
   private Function<String, Outcome> target;
 
+  /** The loop runs its tasks only this often. */
+  private long turnMillis = 1;
+
   private int asked;
   private long nowMillis;
 
@@ -208,6 +211,17 @@ class ProbeSchedulerTest implements Loop, ProbeScheduler.Port {
     assertThat(failedShare()).isCloseTo(1.0 / servers, offset(0.03));
   }
 
+  /** A call takes about five turns of the loop. */
+  @ParameterizedTest
+  @CsvSource({"30, NO_ANSWER", "250, NOT_MADE", "2000, NOT_MADE"})
+  void shouldNotBlameATargetIfSlowTurnsOfTheLoopUseUpTheTimeout(long millis, Outcome counted) {
+    turnMillis = millis;
+    follow(Map.of("web", NO_ANSWER));
+    pass(10_000);
+
+    assertThat(outcomes("web")).containsOnly(counted);
+  }
+
   @Test
   void shouldCountATargetThatStallsForAMoment() {
     witnesses.putAll(Map.of("n2", PASSED, "n3", PASSED));
@@ -321,7 +335,8 @@ class ProbeSchedulerTest implements Loop, ProbeScheduler.Port {
 
   @Override
   public void later(long millis, Runnable task) {
-    tasks.computeIfAbsent(nowMillis + millis, first -> new ArrayDeque<>()).add(task);
+    long dueMillis = (nowMillis + millis + turnMillis - 1) / turnMillis * turnMillis;
+    tasks.computeIfAbsent(dueMillis, first -> new ArrayDeque<>()).add(task);
   }
 
   @Override
