@@ -5,16 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.chaos.Main;
 import io.phial.chaos.checker.Plan;
 import io.phial.chaos.checker.Script;
-import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -72,17 +68,9 @@ class SimCheckTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"10, 3", "30, 2"})
-  void shouldBreakNoRuleWhileNodesLosePackets(int percent, int seeds) {
-    String options = "--seeds " + seeds + " --faults none --shrink none --loss " + percent;
-    assertThat(check(ONE_AT_A_TIME + options)).as("%s", report).isZero();
-  }
-
-  /** This seed has a known problem of the changelog. Once that is fixed, it belongs above. */
-  @Test
-  void shouldBeAtMostLateWhileReportsLagBetweenNodes(@TempDir Path directory) throws IOException {
-    Path rules = Files.writeString(directory.resolve("rules"), "detection time for services");
-    String options = "--seed 3 --faults none --shrink none --loss 30 --failing-rules " + rules;
+  @ValueSource(ints = {10, 30})
+  void shouldBreakNoRuleWhileNodesLosePackets(int percent) {
+    String options = "--seeds 3 --faults none --shrink none --loss " + percent;
     assertThat(check(ONE_AT_A_TIME + options)).as("%s", report).isZero();
   }
 

@@ -181,8 +181,12 @@ final class PeerStream {
   void flush(long watermark, long viewEpoch, long nowNanos) {
     watermarkNanos = watermark;
     epoch = viewEpoch;
-    boolean isTickDue = isActive && nowNanos - batchNanos >= TICK_NANOS && !isCongested();
-    if (open.position() > 0 || isTickDue) {
+    boolean isTickDue = nowNanos - batchNanos >= TICK_NANOS;
+    // Each lost packet holds up all behind it, so a late stream sends fewer and larger ones
+    // (compare RFC 896).
+    if (open.position() > 0
+        ? isTickDue || !isLate(nowNanos)
+        : isTickDue && isActive && !isCongested()) {
       isActive &= nowNanos - reportedNanos < ACTIVE_NANOS;
       closeBatch(nowNanos);
     }

@@ -127,6 +127,25 @@ class PeerStreamTest {
     assertThat(b.numbers()).isEqualTo(upTo(1_000));
   }
 
+  @Test
+  void shouldCollectReportsInFewBatchesWhileOneIsOverdue() {
+    a.offer(0);
+    pass(1_000);
+    lossRate = 1;
+    pass(1_500);
+    recorded.clear();
+    for (int i = 1; i < 200; i++) {
+      a.offer(i);
+      pass(10);
+    }
+
+    assertThat(recorded.stream().map(StreamPacket::batch).filter(Objects::nonNull).distinct())
+        .hasSizeLessThan(20);
+    lossRate = 0;
+    pass(1_500);
+    assertThat(b.numbers()).isEqualTo(upTo(200));
+  }
+
   private int recordedBytes() {
     return recorded.stream()
         .map(StreamPacket::batch)
