@@ -49,9 +49,12 @@ final class Soak implements AutoCloseable {
 
   private static final int CALLS_AT_ONCE = 16;
 
-  /** The retentions are just long enough for the checker to see a whole round. */
+  /**
+   * The retentions are just long enough for the checker to see a whole round. A node with an empty
+   * disk fetches the history in no order of time, so the events of three storms must fit.
+   */
   private static final List<String> SETTINGS =
-      List.of("clients.dead-retention=6m", "history.retention=10m", "events.capacity=8192");
+      List.of("clients.dead-retention=6m", "history.retention=10m", "events.capacity=32768");
 
   final List<String> findings = new CopyOnWriteArrayList<>();
   final List<String> gaps = new CopyOnWriteArrayList<>();
