@@ -176,8 +176,8 @@ final class HazelcastSettings {
     // member. With the pause below, members have about 11 s to learn that the old master died.
     set(config, "hazelcast.mastership.claim.timeout.seconds", 120);
     // Our operations have their own timeout. A short one here would abort each join over a lossy
-    // network.
-    set(config, "hazelcast.operation.call.timeout.millis", 60_000);
+    // network. But a join that loses a call on a broken link stands still for twice this time.
+    set(config, "hazelcast.operation.call.timeout.millis", 30_000);
     // How long a write waits for a backup that hangs; it then counts as done.
     set(config, "hazelcast.operation.backup.timeout.millis", 1_000);
     set(config, "hazelcast.invocation.retry.pause.millis", 100);
