@@ -145,11 +145,27 @@ final class UdpRegistration {
 
   private void attempt(long nowNanos) {
     pausing = false;
-    cookiesLeft = 0;
     sentNanos = nowNanos;
-    dueNanos = nowNanos + ACK_TIMEOUT_NANOS_MAX;
+    awaitReply(nowNanos);
     out.refresh(node);
     out.send(node, encodedHello());
+  }
+
+  /** Repeats go to the same node, which ignores them while it works on the first hello. */
+  private void awaitReply(long nowNanos) {
+    cookiesLeft = (int) ((ACK_TIMEOUT_NANOS_MAX - 1) / gapNanosMax());
+    cookieNanos = ACK_TIMEOUT_NANOS_MAX / (cookiesLeft + 1);
+    dueNanos = nowNanos + cookieNanos;
+  }
+
+  /**
+   * If the first welcome was lost, the deadline is running and hellos are the client's only beats.
+   * So it sends them as often as unacknowledged beats, unless a node has refused it.
+   */
+  private long gapNanosMax() {
+    return proven && !welcomed
+        ? Math.max(schedule.intervalNanos() / 2, TIMEOUT_NANOS_MIN)
+        : Long.MAX_VALUE;
   }
 
   private byte[] encodedHello() {
@@ -238,7 +254,7 @@ final class UdpRegistration {
       node = there ? node : tracker.after(node);
       there = false;
       if (attempts % tracker.size() == 0) {
-        pause(backoff.nextNanos(0, schedule.intervalNanos()), nowNanos);
+        pause(Math.min(backoff.nextNanos(0, schedule.intervalNanos()), gapNanosMax()), nowNanos);
         return;
       }
     }
@@ -265,9 +281,12 @@ final class UdpRegistration {
       if (!pausing) {
         cookieNanos = Math.max(ROUND_TRIPS * (nowNanos - sentNanos), TIMEOUT_NANOS_MIN);
         // Skip fast retries if the node is slow, because it may be overloaded.
-        boolean quick = there && COOKIES * cookieNanos <= ACK_TIMEOUT_NANOS_MAX;
-        cookiesLeft = quick ? COOKIES - 1 : 0;
-        dueNanos = nowNanos + (quick ? cookieNanos : ACK_TIMEOUT_NANOS_MAX);
+        if (there && COOKIES * cookieNanos <= ACK_TIMEOUT_NANOS_MAX) {
+          cookiesLeft = COOKIES - 1;
+          dueNanos = nowNanos + cookieNanos;
+        } else {
+          awaitReply(nowNanos);
+        }
       }
       // The cookie of an open node is also valid at others that see the same address.
       hello = hello.withCookie(challenge.cookie());

@@ -147,8 +147,12 @@ class UdpProtocolTest {
       assertThat(nextHello(0).cookie()).isEqualTo(99);
     }
     assertThat(now - before).isLessThanOrEqualTo(SECOND);
-    passTime();
-    assertThat(nextHello(1).cookie()).isEqualTo(99);
+    for (int node : List.of(0, 1, 1)) {
+      before = now;
+      passTime();
+      assertThat(nextHello(node).cookie()).isEqualTo(99);
+      assertThat(now - before).isEqualTo(SECOND / 2);
+    }
   }
 
   @Test
