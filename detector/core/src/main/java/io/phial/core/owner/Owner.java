@@ -267,6 +267,7 @@ public final class Owner {
   private final Map<String, Long> expectedSinceNanos = new HashMap<>();
 
   private Map<String, Schedule> scheduled = Map.of();
+  private boolean hasView;
   private boolean isShared;
   private boolean isLoading = true;
   private boolean isImpaired;
@@ -568,6 +569,10 @@ public final class Owner {
       }
     }
     tickNanos = nowNanos;
+    if (!hasView) {
+      // Only the nodes of the view are told about the broker.
+      shard.broker().awaitConfirmationsFrom(nowNanos);
+    }
     shard.blind().onLag(lagNanos, nowNanos);
     shard.onTick(
         nowNanos,
@@ -992,6 +997,7 @@ public final class Owner {
    * @param hasPeers whether other nodes could take this node's slots
    */
   void setSlots(BitSet which, SlotState state, boolean hasPeers, long nowNanos) {
+    hasView = true;
     isShared = hasPeers;
     which.stream()
         .filter(slot -> slots[slot] == SlotState.FOREIGN)

@@ -77,10 +77,15 @@ public final class BrokerMessageHandler {
   public void enable(long nowNanos) {
     clock.input(nowNanos);
     isEnabled = true;
+    missedUntilNanos = nowNanos;
+    awaitConfirmationsFrom(nowNanos);
+  }
+
+  /** Does not blame the broker for the confirmations that were missing before this instant. */
+  public void awaitConfirmationsFrom(long nowNanos) {
     confirmedNanos = nowNanos;
     confirmedBeforeNanos = nowNanos;
     lastSentNanos = nowNanos;
-    missedUntilNanos = nowNanos;
   }
 
   /**

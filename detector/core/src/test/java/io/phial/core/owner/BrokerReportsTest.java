@@ -14,9 +14,12 @@ import static io.phial.core.report.Reply.Status.REPLACED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
+import io.phial.core.blind.BlindCause;
+import io.phial.core.blind.ProlongedBlindness;
 import io.phial.core.owner.ClusterFixture.Store;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.shard.Shard;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.IntervalPreferences;
 import io.phial.core.spec.Schedule;
@@ -146,5 +149,33 @@ class BrokerReportsTest {
     f.n3.request(goodbye());
     f.n3.request(MESSAGE);
     assertThat(f.verdicts()).containsExactly(DEAD, ALIVE, LEFT, ALIVE);
+  }
+
+  @Test
+  void shouldNotBlameTheBrokerForASlowStart() {
+    Shard shard = joinAfterAMinute();
+    f.n2.router.broadcast(new Report.BrokerState(true, 1), f.now);
+    f.pass(250);
+
+    assertThat(shard.blindness(f.now)).isEmpty();
+  }
+
+  @Test
+  void shouldMissTheBrokerFromTheFirstViewOn() {
+    Shard shard = joinAfterAMinute();
+    f.pass(46_000);
+
+    assertThat(shard.blindness(f.now))
+        .extracting(ProlongedBlindness::cause)
+        .containsExactly(BlindCause.BROKER_AWAY);
+  }
+
+  private Shard joinAfterAMinute() {
+    Shard shard = f.start("n4").owner.shard();
+    shard.broker().enable(f.now);
+    f.pass(60_000);
+    f.gossip();
+    f.adopt(f.next("n1", "n2", "n3", "n4"));
+    return shard;
   }
 }
