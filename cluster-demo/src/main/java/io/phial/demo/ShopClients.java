@@ -165,11 +165,13 @@ final class ShopClients {
     private void run() {
       Faults faults = panel.faults;
       try {
-        for (int turn = 0; ; turn++) {
+        for (int turn = 0; ; ) {
           DemoNode node = nodes.get(turn % nodes.size());
           boolean fails = faults.has(Kind.FAIL, id);
           boolean runs = faults.state(id) == State.RUNNING && !faults.has(Kind.CUT, id);
           boolean reported = runs && node.isUp() && node.api().reportRun(id, EVERY, fails);
+          // The next node may be starting, and waiting for it can use up the job's whole grace.
+          turn += reported ? 0 : 1;
           // A button takes effect at once, not with the next run.
           Poll.until(reported ? EVERY : RETRY, () -> faults.has(Kind.FAIL, id) != fails);
         }

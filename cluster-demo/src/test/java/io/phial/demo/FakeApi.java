@@ -6,11 +6,15 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Map;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.IntStream;
 
 /** A node's HTTP API that gives prepared answers, and 503 for all other requests. */
 final class FakeApi implements AutoCloseable {
+  final BlockingQueue<String> requests = new LinkedBlockingQueue<>();
+
   private final Map<String, String> answers = new ConcurrentHashMap<>();
   private final HttpServer server;
 
@@ -19,6 +23,7 @@ final class FakeApi implements AutoCloseable {
     server.createContext(
         "/",
         exchange -> {
+          requests.add(exchange.getRequestURI().toString());
           String body = answers.get(exchange.getRequestURI().toString());
           exchange.sendResponseHeaders(body == null ? 503 : 200, 0);
           exchange.getResponseBody().write(String.valueOf(body).getBytes(UTF_8));
