@@ -219,12 +219,7 @@ class FullStopUpgradeIT {
   }
 
   private void await(String... verdicts) throws InterruptedException {
-    Poll.until(
-        LIMIT,
-        () -> {
-          Thread.sleep(500);
-          return verdicts(first).containsAll(List.of(verdicts));
-        });
+    Poll.until(LIMIT, () -> verdicts(first).containsAll(List.of(verdicts)));
     assertThat(verdicts(first)).contains(verdicts);
   }
 
