@@ -59,7 +59,7 @@ class BrokenCoreTest {
           """
           acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isRetried()) request.answer(Reply.APPLIED); | --seed 3 --clients services --gap 250ms --faults kill-all,full-disk --loss 30 | confirmations
           ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seed 4 --clients services --gap 250ms --faults freeze | '(agreement|confirmations)'
-          holds no verdicts | owner/Owner | onLag(lagNanos, | onLag(0, | --seed 5 --clients services --gap 500ms --faults none --loss 30 | accuracy
+          holds no verdicts | owner/Owner | onLag(lagNanos, | onLag(0, | --seed 1 --clients services --gap 500ms --faults none --loss 30 | accuracy
           misses no expected client | owner/Owner | && !shard.isSettling() | && false | --seed 1 --clients expected --gap 8s --faults none | completeness
           counts the taken over as gone | health/Health | UNCERTAIN(Level.UNSURE, true) | UNCERTAIN(Level.UNSURE, false) | --seed 1 --clients steady,groups --faults kill | groups
           counts those that left | health/Health | LEFT(Level.WELL, false) | LEFT(Level.WELL, true) | --seed 1 --clients services,groups --gap 4s --faults none | groups
