@@ -33,8 +33,7 @@ public final class SdkSimulation {
   /**
    * What a run measured.
    *
-   * @param mistakes DEAD verdicts for healthy clients, each starting with the client's id. Verdicts
-   *     before the first welcome do not count, because such a client does not beat yet.
+   * @param mistakes DEAD verdicts for healthy clients, each starting with the client's id.
    * @param suspectShare of the healthy clients' time, 0 to 1
    * @param unnoticed how many killed clients are not DEAD
    * @param detectionMillis from each kill to its verdict
@@ -164,7 +163,7 @@ public final class SdkSimulation {
       Long killed = killedNanos.get(id);
       if (killed != null) {
         detectionMillis.accept((now - killed) / MILLI);
-      } else if (Objects.requireNonNull(clients.get(id)).sdk.status().registrations() > 0) {
+      } else {
         String when = String.format(Locale.ROOT, " at %.3f s of seed %d: ", now / 1e9, seed);
         mistakes.add(id + when + change.reason());
       }
