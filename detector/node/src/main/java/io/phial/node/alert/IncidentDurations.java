@@ -24,7 +24,10 @@ import java.util.stream.Collectors;
 final class IncidentDurations {
   private static final int PER_ROUND_MAX = 200;
 
-  /** Rows may reach this node late, so the measuring is repeated until the alert closes. */
+  /**
+   * Rows may reach this node late, so the measuring is repeated until the alert closes. For this
+   * long after a recovery it is repeated at each step, because a survey is faster than the rows.
+   */
   private static final long REPEAT_MILLIS = 5_000;
 
   /** What a node has last measured an alert for, and when. */
@@ -116,6 +119,7 @@ final class IncidentDurations {
         ? Attempt.OPENED.equals(last)
         : last == null
             || last.steadyAtMillis != row.steadyAtMillis()
+            || nowMillis - row.steadyAtMillis() < REPEAT_MILLIS
             || nowMillis - last.atMillis >= REPEAT_MILLIS;
   }
 }

@@ -42,4 +42,12 @@ class IncidentDurationsTest {
     step(20_000, 20_000);
     assertThat(measuredAt).containsExactly(20_000L);
   }
+
+  @Test
+  void shouldMeasureAtEachStepWhileTheRowOfARecoveryMayBeOnItsWay() {
+    for (long nowMillis = 20_000; nowMillis <= 30_000; nowMillis += 1_000) {
+      step(nowMillis, 20_000);
+    }
+    assertThat(measuredAt).containsExactly(20_000L, 21_000L, 22_000L, 23_000L, 24_000L, 29_000L);
+  }
 }
