@@ -172,7 +172,10 @@ public record Availability(
       var last = states.lastEntry();
       boolean isDatedLater = isSuspect && outcome.sinceMillis() != 0;
       long sinceMillis = beginningOf(isDatedLater ? outcome : step);
-      if (last != null && contradicts(step, last.getValue())) {
+      if (last == null && isDatedLater && step.atMillis() < sinceMillis) {
+        // The verdict before this suspicion has not been read, but holds until the outcome begins.
+        states.put(step.atMillis(), step.before().equals("ALIVE") ? State.UP : State.UNKNOWN);
+      } else if (last != null && contradicts(step, last.getValue())) {
         // Two nodes knew different things, and neither row says for how long.
         long toldMillis = Math.max(last.getKey(), steps.get(i - 1).atMillis());
         if (toldMillis < sinceMillis) {

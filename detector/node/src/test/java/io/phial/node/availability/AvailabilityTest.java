@@ -302,4 +302,10 @@ class AvailabilityTest {
     assertThat(new UnknownPeriods(written, 0, 10_000, 0).gaps())
         .containsExactly(new Gap(6_000, 10_000, Cause.BLIND));
   }
+
+  @Test
+  void shouldKnowAClientWhoseLastVerdictBeforeTheQuestionIsASuspicion() {
+    assertThat(of(NONE, "-5 ALIVE>SUSPECT", "60 ALIVE>SUSPECT", "70 SUSPECT>DEAD 0 60"))
+        .isEqualTo(new Shares(60, 40, 0, 0, 1, 0.6));
+  }
 }
