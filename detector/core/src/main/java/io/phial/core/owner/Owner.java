@@ -442,6 +442,7 @@ public final class Owner {
     if (isNamedService(row)
         && (shard.versions().hasNewBeat(row) || precedence.isLast(shard.id(row), delivery))) {
       shard.versions().onReport(row, clockAt(delivery.earliestNanos(), nowNanos));
+      shard.onLastBeatWaited(row, delivery.earliestNanos(), nowNanos);
     }
   }
 

@@ -661,9 +661,8 @@ final class ClientJudge {
   long sureUntilNanos(int row) {
     long lastNanos = clients.lastArrivalNanos(row);
     SilenceState silenceState = clients.silenceStateIfAny(row);
-    return silenceState != null && silenceState.waitedNanos > 0
-        ? lastNanos - silenceState.waitedNanos
-        : blindSinceNanos(row, lastNanos);
+    long waitedNanos = silenceState == null ? 0 : silenceState.waitedNanos(lastNanos);
+    return Nanos.earlier(lastNanos - waitedNanos, blindSinceNanos(row, lastNanos));
   }
 
   private long blindSinceNanos(int row, long nanos) {

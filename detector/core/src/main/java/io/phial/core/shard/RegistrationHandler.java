@@ -325,7 +325,7 @@ final class RegistrationHandler {
     long blindNanos = Math.max(0, silenceNanos - observedNanos);
     silenceState.period =
         BlindPeriod.ofOne(BlindCause.TAKEOVER, nowNanos - blindNanos, nowNanos, returnNanos);
-    silenceState.waitedNanos = record.waitedMillis() * MILLI;
+    silenceState.onWaited(clients.lastArrivalNanos(row), record.waitedMillis() * MILLI);
     silenceState.isExcused = record.isExcused();
     silenceState.wasSuspect = record.verdict() == Verdict.SUSPECT;
     boolean wasOverdue =

@@ -403,13 +403,19 @@ public final class Shard {
    * As {@link #onClosed}, for a close that may be as old as this instant, like the beats before it.
    */
   public void onLateClose(int row, long earliestNanos, long nowNanos) {
-    storage.check(row);
-    if (!verdict(row).isOver()
-        && judge.sureUntilNanos(row) - earliestNanos > BlindPeriods.LATE_NANOS
-        && clients.lastArrivalNanos(row) - nowNanos <= 0) {
-      clients.silenceState(row).waitedNanos = clients.lastArrivalNanos(row) - earliestNanos;
-    }
+    onLastBeatWaited(row, earliestNanos, nowNanos);
     onClosed(row, nowNanos);
+  }
+
+  /** Notes that a service's last beat may be as old as this instant. That moves no deadline. */
+  public void onLastBeatWaited(int row, long earliestNanos, long nowNanos) {
+    storage.check(row);
+    long waitedNanos = clients.lastArrivalNanos(row) - earliestNanos;
+    if (!verdict(row).isOver()
+        && waitedNanos > BlindPeriods.LATE_NANOS
+        && clients.lastArrivalNanos(row) - nowNanos <= 0) {
+      clients.silenceState(row).onWaited(clients.lastArrivalNanos(row), waitedNanos);
+    }
   }
 
   /** Says that some node still has a connection of the client, so only its silence counts. */

@@ -29,8 +29,10 @@ final class SilenceState {
   /** The time since its record was saved, in which it has probably beaten at its last owner. */
   long unsavedNanos;
 
-  /** For how long its last beat may have waited at its last owner. */
-  long waitedNanos;
+  /** When its last late beat arrived. Not every later beat clears this state. */
+  private long lateArrivalNanos;
+
+  private long waitedNanos;
 
   /** Whether its last owner has excused one interval of this silence. */
   boolean isExcused;
@@ -46,4 +48,14 @@ final class SilenceState {
 
   /** Whether its verdict had waited for too long at its last owner. */
   boolean wasPostponed;
+
+  void onWaited(long arrivalNanos, long nanos) {
+    waitedNanos = Math.max(nanos, waitedNanos(arrivalNanos));
+    lateArrivalNanos = arrivalNanos;
+  }
+
+  /** Returns for how long the beat that arrived at this instant may have waited. */
+  long waitedNanos(long arrivalNanos) {
+    return arrivalNanos == lateArrivalNanos ? waitedNanos : 0;
+  }
 }

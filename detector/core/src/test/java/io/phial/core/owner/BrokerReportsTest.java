@@ -112,6 +112,19 @@ class BrokerReportsTest {
   }
 
   @Test
+  void shouldNotCountADeviceAsUpWhileItsLastMessageWaited() {
+    f.n3.request(MESSAGE);
+    f.pass(4_000);
+    long sentNanos = f.now - 3 * SECOND;
+    f.n3.request(MESSAGE, 3 * SECOND);
+    f.n3.request(WILL);
+    f.pass(15_000);
+
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertThat(f.lastEvent().change().onset().knownUntilNanos() - sentNanos).isLessThan(SECOND);
+  }
+
+  @Test
   void shouldNotReviveTheDeadWithAMessageFromAStall() {
     f.n3.request(MESSAGE);
     f.n3.request(WILL);
