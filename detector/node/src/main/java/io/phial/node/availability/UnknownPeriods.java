@@ -35,6 +35,8 @@ public final class UnknownPeriods {
     RUNNING,
     /** It judged nobody, and other nodes were free to take its clients. */
     OUT,
+    /** It could not stand in for other nodes, but may have had clients of its own. */
+    CATCHING_UP,
     /** It did not hear some clients. The row does not say which, so it counts for all. */
     HALF_BLIND,
     LOST
@@ -90,7 +92,8 @@ public final class UnknownPeriods {
       return state.equals(UptimeRecorder.LOST) ? Claim.LOST : null;
     }
     return switch (String.valueOf(RowJsonParser.<String>read(row, it -> it.getString("cause")))) {
-      case "STALL", "IMPAIRED", "PARTITION", "CATCHING_UP" -> Claim.OUT;
+      case "STALL", "IMPAIRED", "PARTITION" -> Claim.OUT;
+      case "CATCHING_UP" -> Claim.CATCHING_UP;
       // These clients get the verdict UNKNOWN, and no other is affected.
       case "BROKER_AWAY", "NOT_PROBED" -> null;
       default -> Claim.HALF_BLIND;
@@ -108,7 +111,7 @@ public final class UnknownPeriods {
       // A node that survives to report a blind time was running, even if it has not said so yet.
       isRunning = true;
       if (!claims.containsKey(Claim.OUT)) {
-        isWatching = true;
+        isWatching |= !claims.containsKey(Claim.CATCHING_UP);
         isHalfBlind |= claims.containsKey(Claim.HALF_BLIND);
       }
     }

@@ -308,4 +308,15 @@ class AvailabilityTest {
     assertThat(of(NONE, "-5 ALIVE>SUSPECT", "60 ALIVE>SUSPECT", "70 SUSPECT>DEAD 0 60"))
         .isEqualTo(new Shares(60, 40, 0, 0, 1, 0.6));
   }
+
+  @Test
+  void shouldLetNobodyStandInForANodeThatTakesClientsOverWhileItCatchesUp() {
+    var times =
+        unknown(
+            0,
+            row("n1", "running", 0, 100),
+            row("n2", "CATCHING_UP", 10, 60),
+            row("n2", "TAKEOVER", 30, 50));
+    assertThat(times.gaps()).containsExactly(new Gap(30, 50, Cause.BLIND));
+  }
 }
