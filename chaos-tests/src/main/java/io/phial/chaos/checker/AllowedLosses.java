@@ -113,10 +113,7 @@ final class AllowedLosses {
       History history, String id, long endMillis) {
     List<Event> events = history.events(id);
     List<ExpectedAlerts.Period> periods = new ArrayList<>();
-    for (Event dead :
-        events.stream()
-            .filter(it -> it.is("DEAD") && (it.isPartial() || Story.isWithMinority(id)))
-            .toList()) {
+    for (Event dead : events.stream().filter(it -> it.is("DEAD")).toList()) {
       long untilMillis =
           events.stream()
               .filter(it -> it.atMillis() > dead.atMillis() && !it.is("DEAD") && !it.is("SUSPECT"))
@@ -124,6 +121,8 @@ final class AllowedLosses {
               .reduce(endMillis, Math::min);
       history.outages(dead.atMillis(), dead.atMillis()).stream()
           .filter(it -> it.fault().kind() == NodeFault.Kind.PARTITION)
+          .filter(
+              it -> dead.isPartial() || Story.isWithMinority(id) || hasLeftBefore(history, id, it))
           .map(
               it ->
                   new ExpectedAlerts.Period(
@@ -131,6 +130,18 @@ final class AllowedLosses {
           .forEach(periods::add);
     }
     return periods;
+  }
+
+  /** The others cannot know that a node which was down has come back behind a partition. */
+  static boolean hasLeftBefore(History history, String id, History.Outage partition) {
+    return history.outages(partition.beginMillis(), partition.beginMillis()).stream()
+        .map(History.Outage::fault)
+        .anyMatch(
+            it ->
+                Story.isWithMinority(id)
+                    ? (it.kind().isRestart() || it.kind() == NodeFault.Kind.FREEZE)
+                        && it.hits(partition.fault().node())
+                    : it.kind().isStop() && !it.hits(partition.fault().node()));
   }
 
   /** True if the owner may have been away at a start, and the node that saved it went down too. */

@@ -554,20 +554,8 @@ public final class Checker {
             it ->
                 event.is(DEAD)
                     && liesBetween(it, event)
-                    && (event.isPartial() || hasLeftBefore(it)))
+                    && (event.isPartial() || AllowedLosses.hasLeftBefore(history, id, it)))
         .findFirst();
-  }
-
-  /** The others cannot know that a node which was down has come back behind a partition. */
-  private boolean hasLeftBefore(Outage partition) {
-    return history.outages(partition.beginMillis(), partition.beginMillis()).stream()
-        .map(Outage::fault)
-        .anyMatch(
-            it ->
-                Story.isWithMinority(id)
-                    ? (it.kind().isRestart() || it.kind() == NodeFault.Kind.FREEZE)
-                        && it.hits(partition.fault().node())
-                    : it.kind().isStop() && !it.hits(partition.fault().node()));
   }
 
   private boolean liesBetween(Outage outage, Event death) {
