@@ -167,6 +167,10 @@ final class AlertEntry {
     return !isWarning && (!isPending() || dueAtMillis <= nowMillis);
   }
 
+  boolean isProblem() {
+    return key.startsWith(Alert.PROBLEM);
+  }
+
   boolean isGraded() {
     return kind == Kind.GROUP || kind == Kind.MACHINE;
   }

@@ -209,6 +209,7 @@ public final class AlertTable {
    *
    * @param metGroups the groups that have their minimum
    * @param wellNodes the nodes that are alive or have left in order
+   * @param silentNodes the live nodes that have not answered
    * @param hasMinimum whether a group with a minimum covers an id
    * @param isRemoved whether an id is that of a machine that no longer exists
    */
@@ -217,6 +218,7 @@ public final class AlertTable {
       List<Condition> conditions,
       List<Condition> metGroups,
       Set<String> wellNodes,
+      List<String> silentNodes,
       Predicate<String> hasMinimum,
       Predicate<String> isRemoved,
       Coverage coverage) {
@@ -632,11 +634,13 @@ public final class AlertTable {
   private void dropIfPassed(AlertEntry entry, Input present, boolean isMet, long nowMillis) {
     // A group that could not be counted keeps its wait, or recurring trouble would hide it.
     boolean isUncounted = entry.kind == Kind.GROUP && present.isPartial() && !isMet;
+    // So does the problem of a node that is not heard. That node evaluates too, and may find it.
+    boolean isUnheard = entry.isProblem() && present.silentNodes.contains(entry.subject);
     if (!entry.isPending()) {
       return;
     } else if (entry.kind.isAboutClients() && !(entry.isExplained && entry.clients.isEmpty())) {
       entry.dueAtMillis = Math.min(entry.dueAtMillis, nowMillis);
-    } else if (!entry.isFound && !isUncounted && !isMasked(entry)) {
+    } else if (!entry.isFound && !isUncounted && !isUnheard && !isMasked(entry)) {
       remove(entry);
     }
   }
@@ -981,7 +985,8 @@ public final class AlertTable {
               && !entry.isExplained
               && !(entry.hasNews && entry.why.reason().equals(UNEXPLAINED))
               && entry.dueAtMillis <= nowMillis
-              && (entry.hasLasted || entry.kind != Kind.GROUP);
+              && (entry.hasLasted || entry.kind != Kind.GROUP)
+              && (entry.isFound || !entry.isProblem());
       // A receiver is about to hear that it is resolved. The step after the first has its reason.
       boolean isRelapse =
           isDue && (!entry.hasNews || entry.dueAtMillis < nowMillis) && entry.repeats(closedKeys);

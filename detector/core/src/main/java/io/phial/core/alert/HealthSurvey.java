@@ -170,6 +170,17 @@ public record HealthSurvey(
 
   /** Returns the state of the cluster, with the failed runs that no alert has yet. */
   public AlertTable.Input present(List<ClientRecord> failedRuns) {
+    return present(failedRuns, Map.of());
+  }
+
+  /**
+   * Returns that state while other nodes evaluate too. They share the alerts, so this node would
+   * drop a problem that only they find.
+   *
+   * @param silentAtOthers by evaluating node, the live nodes that have not answered it
+   */
+  public AlertTable.Input present(
+      List<ClientRecord> failedRuns, Map<String, List<String>> silentAtOthers) {
     ScanResult clients =
         ScanResult.sum(
             Stream.concat(
@@ -209,7 +220,7 @@ public record HealthSurvey(
       }
     }
     answers.forEach(answer -> conditions.addAll(answer.machines));
-    problems().forEach((node, own) -> addProblems(node, own, conditions));
+    problems().forEach((node, own) -> addProblems(node, own, silentAtOthers, conditions));
     clients.blindness().forEach(one -> conditions.add(blind(one)));
     Set<String> wellNodes = new HashSet<>();
     for (PeerStatus node : nodes) {
@@ -229,7 +240,14 @@ public record HealthSurvey(
       }
     }
     return new AlertTable.Input(
-        clients, conditions, metGroups, wellNodes, expected::hasMinimum, isRemoved, coverage);
+        clients,
+        conditions,
+        metGroups,
+        wellNodes,
+        silent,
+        expected::hasMinimum,
+        isRemoved,
+        coverage);
   }
 
   private String fateOfClients(PeerState state) {
@@ -379,7 +397,11 @@ public record HealthSurvey(
     return byNode;
   }
 
-  private void addProblems(String node, List<NodeProblem> problems, List<Condition> to) {
+  private void addProblems(
+      String node,
+      List<NodeProblem> problems,
+      Map<String, List<String>> silentAtOthers,
+      List<Condition> to) {
     Map<NodeProblem.Cause, List<NodeProblem>> byCause = new EnumMap<>(NodeProblem.Cause.class);
     problems.forEach(
         one -> byCause.computeIfAbsent(one.cause(), first -> new ArrayList<>()).add(one));
@@ -397,12 +419,12 @@ public record HealthSurvey(
                         0)));
     // A view store that is cut off soon continues without the others. That is still the same
     // problem.
-    if (node.equals(self)
-        && !silent.isEmpty()
-        && !byCause.containsKey(NodeProblem.Cause.STORE_AWAY)) {
+    List<String> unheard =
+        node.equals(self) ? silent : silentAtOthers.getOrDefault(node, List.of());
+    if (!unheard.isEmpty() && !byCause.containsKey(NodeProblem.Cause.STORE_AWAY)) {
       String reason =
           "cannot ask these live nodes for their failures through the store, so alerts about groups may be missing: "
-              + String.join(", ", silent);
+              + String.join(", ", unheard);
       to.add(problem(node, NodeProblem.Cause.STORE_AWAY, 1, reason, UNCERTAIN_MILLIS));
     }
   }

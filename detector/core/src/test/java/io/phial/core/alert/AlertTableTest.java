@@ -61,6 +61,7 @@ class AlertTableTest {
               conditions,
               List.of(),
               wellNodes,
+              List.of(),
               id -> id.startsWith(groupWithMinimum),
               id -> false,
               isCutOff ? Coverage.MINORITY : isPartial ? Coverage.PARTIAL : Coverage.WHOLE),

@@ -12,8 +12,10 @@ import io.phial.node.admin.AvailabilityQuery;
 import io.phial.node.replication.NotificationRows;
 import io.phial.node.replication.ReplicatedStore;
 import io.vertx.core.Future;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
@@ -95,6 +97,9 @@ public final class AlertEvaluator {
   /** The last heartbeat of the evaluating node. */
   private record EvaluatorHeartbeat(String node, boolean isPartial, long atNanos) {}
 
+  /** The nodes that another evaluating node did not hear, when it last asked. */
+  private record Unheard(List<String> nodes, long atNanos) {}
+
   private final String selfId;
   private final long steadyMillis;
   private final boolean areTenantsApart;
@@ -105,6 +110,7 @@ public final class AlertEvaluator {
   private final ReplicatedStore replicatedStore;
   private final AlertStore facts;
   private final IncidentDurations incidents;
+  private final Map<String, Unheard> unheardByOthers = new ConcurrentHashMap<>();
   private volatile List<SavedAlert> rows = List.of();
   private volatile EvaluatorHeartbeat evaluator = new EvaluatorHeartbeat("", true, 0);
   private volatile List<NodeProblem> wrongClocks = List.of();
@@ -206,6 +212,8 @@ public final class AlertEvaluator {
 
   /** Notes that another node evaluates. If it does not hear this one, that does not count. */
   public void onQuestion(HealthSurvey.Question question) {
+    unheardByOthers.put(
+        question.node(), new Unheard(question.silent(), replicatedStore.loop().nowNanos()));
     if (question.node().compareTo(selfId) < 0 && !question.silent().contains(selfId)) {
       askedNanos = replicatedStore.loop().nowNanos();
       evaluator = new EvaluatorHeartbeat(question.node(), question.wasPartial(), askedNanos);
@@ -236,8 +244,10 @@ public final class AlertEvaluator {
   /** Evaluates or follows. Call once a second, unless the last turn is still running. */
   public Future<?> turn() {
     onTick();
+    long nowNanos = replicatedStore.loop().nowNanos();
+    unheardByOthers.values().removeIf(it -> nowNanos - it.atNanos > 2 * SILENCE_NANOS);
     long lower = port.peers().stream().filter(peer -> peer.compareTo(selfId) < 0).count();
-    long unaskedNanos = replicatedStore.loop().nowNanos() - askedNanos;
+    long unaskedNanos = nowNanos - askedNanos;
     boolean wasEvaluating = isEvaluating;
     isEvaluating = lower == 0 || unaskedNanos > IDLE_NANOS + lower * SILENCE_NANOS;
 
@@ -358,7 +368,9 @@ public final class AlertEvaluator {
     for (Retirement next = retirements.poll(); next != null; next = retirements.poll()) {
       table.retire(next.keys, next.client, nowMillis);
     }
-    AlertTable.Input present = survey.present(facts.failedRuns());
+    Map<String, List<String>> silentAtOthers = new HashMap<>();
+    unheardByOthers.forEach((node, unheard) -> silentAtOthers.put(node, unheard.nodes));
+    AlertTable.Input present = survey.present(facts.failedRuns(), silentAtOthers);
     incidents.apply(table);
     table.loading(present.isPartial() && nowNanos - joinedNanos < LOADING_NANOS);
     table.step(present, nowMillis);

@@ -9,6 +9,7 @@ import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertTable;
 import io.phial.core.alert.FailureCounts;
 import io.phial.core.alert.HealthSurvey;
+import io.phial.core.alert.NodeProblem;
 import io.phial.core.alert.ScanResult;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.ProlongedBlindness;
@@ -63,6 +64,7 @@ class AlertEvaluatorTest {
     Promise<Void> answer;
 
     boolean losesAnswers;
+    List<NodeProblem> problems = List.of();
 
     Map<String, Health> clients = AlertEvaluatorTest.this.clients;
 
@@ -155,7 +157,7 @@ class AlertEvaluatorTest {
             }
           });
       var found = new ScanResult(tally.counts(), clients, Map.of(), Map.of(), blindness);
-      return new HealthSurvey.Answer(id, 0, 0, found, List.of(), List.of());
+      return new HealthSurvey.Answer(id, 0, 0, found, problems, List.of());
     }
 
     @Override
@@ -209,6 +211,20 @@ class AlertEvaluatorTest {
   }
 
   @Test
+  void shouldTellOfTheProblemsOfBothNodesWhileTheAnswersOfOneAreLost() throws Exception {
+    new Node("n1", 0);
+    Node second = new Node("n2", 0);
+    pass(5);
+
+    second.losesAnswers = true;
+    assertThat(pass(90)).containsExactly("ALERT: Phial n1");
+    second.problems = NodeProblem.Cause.LOG.of(List.of("cannot write the log"));
+    assertThat(pass(400)).containsOnly("ALERT: Phial n2");
+    second.losesAnswers = false;
+    assertThat(pass(60)).singleElement().asString().matches("CLOSED .*: Phial n1");
+  }
+
+  @Test
   void shouldRepeatAndResolveWhileTwoNodesKeepChangingEachOthersAlerts() throws Exception {
     new Node("n1", 0);
     Node second = new Node("n2", 0);
@@ -216,7 +232,7 @@ class AlertEvaluatorTest {
     set("valve", Health.DEAD);
     pass(15);
     second.losesAnswers = true;
-    pass(60);
+    pass(90);
 
     set("valve", Health.WELL);
     assertThat(pass(180)).singleElement().asString().startsWith("RESOLVED");
