@@ -513,16 +513,6 @@ public final class NotificationScheduler {
     repeated.clear();
   }
 
-  /**
-   * Tells an Alertmanager again of an end that another node has sent. This node's last repeat may
-   * have arrived after it.
-   */
-  public void repeatEnd(Alert alert) {
-    if (isMirror && isSettled(alert)) {
-      remember(Update.OPENED, alert, alert.closedAtMillis());
-    }
-  }
-
   /** Returns whether an update is waiting that the receiver keeps refusing. */
   public boolean isFailing() {
     return failures >= FAILURES_OF_A_PROBLEM;

@@ -13,7 +13,6 @@ import io.phial.node.replication.NotificationRows;
 import io.phial.node.replication.ReplicatedStore;
 import io.vertx.core.Future;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,7 +22,6 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -296,24 +294,14 @@ public final class AlertEvaluator {
       // Receivers answer after the step that sent, and must not get that message again.
       save();
     }
-    Set<String> wereOpen = new HashSet<>(isEvaluating && !isTakingOver ? openKeys() : Set.of());
     facts.read();
     rows = facts.rows();
     if (isEvaluating) {
       table = new AlertTable(steadyMillis, areTenantsApart, rows);
       sender.restore(facts.told());
-      wereOpen.removeAll(openKeys());
-      table.alerts().stream().filter(it -> wereOpen.contains(it.key())).forEach(sender::repeatEnd);
       last = null;
     }
     return true;
-  }
-
-  private Set<String> openKeys() {
-    return table.alerts().stream()
-        .filter(Alert::isOpen)
-        .map(Alert::key)
-        .collect(Collectors.toSet());
   }
 
   private Future<?> evaluate() {

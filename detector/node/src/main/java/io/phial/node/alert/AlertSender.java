@@ -73,6 +73,7 @@ public final class AlertSender {
   private final Map<String, Long> failedAtMillis = new HashMap<>();
   private final Map<String, Long> failingSinceMillis = new HashMap<>();
   private Map<List<String>, Long> mentioned = new HashMap<>();
+  private Map<List<String>, Long> mirrored = new HashMap<>();
   private long isolatedUntilMillis;
   private boolean isSending;
   private long nowMillis;
@@ -129,12 +130,16 @@ public final class AlertSender {
    *
    * @param mentioned the notifications that were accepted since the last time, by receiver and key,
    *     with the time of the alerts at which each was sent
+   * @param mirrored likewise, the open alerts that were sent to an Alertmanager, answered or not
    */
   record Progress(
-      Map<String, NotificationScheduler.State> state, Map<List<String>, Long> mentioned) {}
+      Map<String, NotificationScheduler.State> state,
+      Map<List<String>, Long> mentioned,
+      Map<List<String>, Long> mirrored) {}
 
   synchronized Progress takeProgress() {
-    var progress = new Progress(state(), mentioned);
+    var progress = new Progress(state(), mentioned, mirrored);
+    mirrored = new HashMap<>();
     mentioned = new HashMap<>();
     return progress;
   }
@@ -144,11 +149,6 @@ public final class AlertSender {
     for (AlertReceiver receiver : settings.receivers()) {
       begin(receiver, state.getOrDefault(receiver.name(), NotificationScheduler.State.EMPTY));
     }
-  }
-
-  /** See {@link NotificationScheduler#repeatEnd}. */
-  synchronized void repeatEnd(Alert alert) {
-    schedulers.values().forEach(scheduler -> scheduler.repeatEnd(alert));
   }
 
   private void begin(AlertReceiver receiver, NotificationScheduler.State state) {
@@ -254,6 +254,9 @@ public final class AlertSender {
       List<NotificationScheduler.Notification> notifications =
           isHeld(receiver) ? List.of() : scheduler.poll(own, isMuted, nowMillis);
       if (!notifications.isEmpty()) {
+        notifications.stream()
+            .filter(one -> receiver.format().isMirror && one.alert().isOpen())
+            .forEach(one -> mirrored.put(List.of(receiver.name(), one.alert().key()), nowMillis));
         Map<Long, SavedAlert> byEpisode = new HashMap<>();
         rows.forEach(row -> byEpisode.put(NotificationScheduler.episode(row.alert()), row));
         var messages =

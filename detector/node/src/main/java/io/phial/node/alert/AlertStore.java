@@ -74,6 +74,15 @@ final class AlertStore {
     Deliveries {
       Objects.requireNonNull(told, "told");
     }
+
+    boolean awaitsEnd() {
+      return told.values().stream().anyMatch(NotificationScheduler.Delivered::awaitsEnd);
+    }
+
+    boolean hasEnded() {
+      return told.values().stream()
+          .allMatch(it -> it.news() == NotificationScheduler.Update.CLOSED);
+    }
   }
 
   /** The time of the alerts and of the wall clock at one moment, and the receivers' pauses. */
@@ -103,6 +112,9 @@ final class AlertStore {
   private final Map<String, Episodes> alerts = new LinkedHashMap<>();
   private final Map<String, Deliveries> heard = new HashMap<>();
   private Map<String, NotificationScheduler.State> pauses = Map.of();
+
+  /** When this node last sent an open alert to an Alertmanager, by the keys of {@link #heard}. */
+  private final Map<String, Long> mirroredAtMillis = new HashMap<>();
 
   /** The kinds and subjects that other processes have changed since then. */
   private final Set<List<String>> unread = ConcurrentHashMap.newKeySet();
@@ -142,7 +154,7 @@ final class AlertStore {
                 name.get(1),
                 (key, before) -> fact == null ? unended(key) : decode(fact, Episodes.class));
         case TOLD -> {
-          heard.compute(name.get(1), (key, before) -> decode(fact, Deliveries.class));
+          heard.compute(name.get(1), this::readTold);
           String key = name.get(1).substring(name.get(1).indexOf(' ') + 1);
           if (replicatedStore.present(ALERT, key) == null) {
             unread.add(List.of(ALERT, key));
@@ -152,6 +164,27 @@ final class AlertStore {
         default -> Stream.ofNullable(fact).forEach(this::migrate);
       }
     }
+  }
+
+  /**
+   * Returns what a receiver has heard. Repeats to an Alertmanager are too many to save. So if one
+   * may have arrived after another node's end, it is saved now, and that end is sent again.
+   */
+  private @Nullable Deliveries readTold(String name, @Nullable Deliveries before) {
+    Row fact = replicatedStore.fact(TOLD, name);
+    Deliveries read = decode(replicatedStore.present(TOLD, name), Deliveries.class);
+    if (fact == null
+        || before == null
+        || !before.awaitsEnd()
+        || (read != null && !read.hasEnded())) {
+      return read;
+    }
+    Long sentMillis = mirroredAtMillis.remove(name);
+    if (sentMillis == null || sentMillis + AlertSender.TIMEOUT.toMillis() < fact.generation()) {
+      return read;
+    }
+    write(text(TOLD, name, before), Math.max(sentMillis, fact.generation() + 1));
+    return before;
   }
 
   /**
@@ -165,10 +198,7 @@ final class AlertStore {
                 name ->
                     Stream.ofNullable(
                         decode(replicatedStore.present(TOLD, name + " " + key), Deliveries.class)))
-            .anyMatch(
-                own ->
-                    own.told.values().stream()
-                        .anyMatch(NotificationScheduler.Delivered::awaitsEnd));
+            .anyMatch(Deliveries::awaitsEnd);
     return isAwaited ? removed(ALERT, key, Episodes.class) : null;
   }
 
@@ -400,6 +430,8 @@ final class AlertStore {
     // In this order, no other node finds an alert gone while a receiver seems to await its end.
     boolean hasChanged =
         write(TOLD, heard, nextHeard, spoken) + write(ALERT, alerts, next, news) > 0;
+    progress.mirrored().forEach((name, sent) -> mirroredAtMillis.put(String.join(" ", name), sent));
+    mirroredAtMillis.keySet().retainAll(heard.keySet());
     if (hasChanged || !nextPauses.equals(pauses)) {
       pauses = nextPauses;
       write(

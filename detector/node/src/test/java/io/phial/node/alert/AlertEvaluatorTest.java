@@ -39,6 +39,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the evaluators of a few nodes in virtual time. */
@@ -64,6 +65,10 @@ class AlertEvaluatorTest {
     Promise<Void> answer;
 
     boolean losesAnswers;
+
+    /** Whether it has yet to notice that it is cut off. */
+    boolean countsOnMajority;
+
     List<NodeProblem> problems = List.of();
 
     Map<String, Health> clients = AlertEvaluatorTest.this.clients;
@@ -139,7 +144,7 @@ class AlertEvaluatorTest {
               List.of(),
               ExpectedSet.NOTHING,
               any -> false,
-              process.isCutOff
+              process.isCutOff && !countsOnMajority
                   ? HealthSurvey.Coverage.MINORITY
                   : silent.isEmpty() && !areSlotsMoving
                       ? HealthSurvey.Coverage.WHOLE
@@ -553,26 +558,35 @@ class AlertEvaluatorTest {
     assertThat(first.evaluator.rows()).isEmpty();
   }
 
-  @Test
-  void shouldRepeatAnotherNodesEndToThePagerButNotForEver() throws Exception {
-    Node first = new Node("n1", 0);
+  @ParameterizedTest
+  @CsvSource({"n1, true", "n1, false", "n2, true", "n2, false"})
+  void shouldEndOnceMoreWhatARepeatToThePagerHasCrossed(String repeating, boolean isDropped)
+      throws Exception {
+    new Node("n1", 0);
     new Node("n2", 0);
     set("pump", Health.DEAD);
     pass(15);
-    first.process.isFrozen = true;
+    Node late = nodes.get(repeating);
+    late.countsOnMajority = true;
+    late.process.isCutOff = true;
+    late.clients = Map.of("pump", Health.DEAD);
+    pass(10);
     set("pump", Health.WELL);
-    pass(20);
-    set("valve", Health.DEAD);
-    assertThat(pass(20)).as("the chat's next message must wait").containsExactly("ALERT: valve");
-    assertThat(pager).last().asString().contains("pump", "\"closed\"");
+    pass(25);
+    // The chat's next message must wait after this one, and so the closed alert is kept.
+    set("valve", isDropped ? Health.WELL : Health.DEAD);
+    pass(15);
+    assertThat(pager).anyMatch(it -> it.contains("pump") && it.contains("\"closed\""));
+    pass(repeating.equals("n1") ? 5 : 17);
+    assertThat(pager).anyMatch(it -> it.contains("pump") && !it.contains("\"closed\""));
 
-    first.process.isFrozen = false;
-    stores.await(first.process.replicatedStore.refresh());
-    pass(60);
+    late.clients = clients;
+    late.process.isCutOff = false;
+    assertThat(pass(60)).hasSizeLessThanOrEqualTo(isDropped ? 0 : 1);
     assertThat(pager)
         .filteredOn(it -> it.contains("pump"))
-        .isNotEmpty()
-        .allMatch(it -> it.contains("\"closed\""));
+        .singleElement()
+        .matches(it -> it.contains("\"closed\""));
     pass(120);
     assertThat(pager).noneMatch(it -> it.contains("pump"));
   }
