@@ -300,7 +300,7 @@ public record HealthSurvey(
         .with(new Impact(isWarning, hung(group, failing), "", false));
   }
 
-  /** Counts the members that are ready and do not keep failing. */
+  /** Counts the members that are ready, and neither hang nor keep failing. */
   private static long reliable(Group group, Managed managed, ScanResult.Members failing) {
     if (managed.ready >= 0 && failing.live() > PodIds.TAGS_MAX) {
       // Those without a tag may be the unready ones.
@@ -308,10 +308,15 @@ public record HealthSurvey(
     }
     long readyButFailing =
         failing.live() - failing.liveTags().stream().filter(managed.unready::contains).count();
+    // A full list may leave out a member that is unready.
+    long readyButHung =
+        managed.unready.size() < PodIds.TAGS_MAX
+            ? failing.hungTags().stream().filter(tag -> !managed.unready.contains(tag)).count()
+            : 0;
     // A controller counts only ready members as live.
     return managed.ready < 0
         ? group.live - readyButFailing
-        : Math.min(group.live - failing.live(), managed.ready - readyButFailing);
+        : Math.min(group.live - failing.live(), managed.ready - readyButFailing - readyButHung);
   }
 
   private Condition shortage(Group group, ScanResult.Members failing, ScanResult clients) {

@@ -70,6 +70,7 @@ public record ScanResult(
    * @param silent how many of those are not heard at all
    * @param live how many count as live all the same, because they work between their failures
    * @param liveTags the {@link PodIds#tag tags} of the first of those, in a managed group
+   * @param hungTags the tags of the first that hang
    * @param machine the one on which all of them have fallen silent, or empty
    */
   public record Members(
@@ -79,9 +80,10 @@ public record ScanResult(
       int silent,
       int live,
       List<String> liveTags,
+      List<String> hungTags,
       String machine,
       List<Failure> latest) {
-    static final Members NONE = new Members(0, 0, 0, 0, 0, List.of(), "", List.of());
+    static final Members NONE = new Members(0, 0, 0, 0, 0, List.of(), List.of(), "", List.of());
 
     /**
      * Returns one member.
@@ -94,13 +96,15 @@ public record ScanResult(
         boolean isManaged,
         boolean failsChecks,
         @Nullable String machine) {
+      boolean isHung = isManaged && !health.isLive() && (failsChecks || machine != null);
       return new Members(
           1,
           (isManaged && health != Health.DEAD) ? 1 : 0,
-          (isManaged && !health.isLive() && (failsChecks || machine != null)) ? 1 : 0,
+          isHung ? 1 : 0,
           machine == null ? 0 : 1,
           health.isLive() ? 1 : 0,
           (isManaged && health.isLive()) ? List.of(PodIds.tag(failure.id)) : List.of(),
+          isHung ? List.of(PodIds.tag(failure.id)) : List.of(),
           Objects.requireNonNullElse(machine, ""),
           List.of(failure));
     }
@@ -109,6 +113,7 @@ public record ScanResult(
     public Members {
       machine = Objects.requireNonNullElse(machine, "");
       liveTags = Objects.requireNonNullElse(liveTags, List.of());
+      hungTags = Objects.requireNonNullElse(hungTags, List.of());
       latest =
           latest.stream()
               .sorted(
@@ -133,6 +138,7 @@ public record ScanResult(
           silent + other.silent,
           live + other.live,
           Stream.concat(liveTags.stream(), other.liveTags.stream()).limit(PodIds.TAGS_MAX).toList(),
+          Stream.concat(hungTags.stream(), other.hungTags.stream()).limit(PodIds.TAGS_MAX).toList(),
           machine.equals(other.machine) ? machine : "",
           Stream.concat(latest.stream(), other.latest.stream()).toList());
     }
@@ -146,6 +152,7 @@ public record ScanResult(
           Math.min(left, silent),
           Math.min(left, live),
           liveTags,
+          hungTags,
           machine,
           named);
     }

@@ -389,6 +389,26 @@ class FromBeatToChatTest {
         .returns(isWarning, it -> it.impact().isWarning());
   }
 
+  /** Of four pods, web-0 keeps failing, web-1 hangs, and one is unready. The minimum is two. */
+  @ParameterizedTest
+  @CsvSource({"web-0, true", "web-1, true", "web-2, false"})
+  void shouldLackAHungPodThatIsStillReady(String unready, boolean isWarning) {
+    var sick = new ScanResult.Failure("shop/web/web-0", "", 0);
+    var hung = new ScanResult.Failure("shop/web/web-1", "", 0);
+    var members =
+        ScanResult.Members.of(sick, Health.KEEPS_FAILING, true, false, null)
+            .plus(ScanResult.Members.of(hung, Health.CHECKS_FAIL, true, true, null));
+    var found =
+        new ScanResult(List.of(), Map.of(), Map.of(), Map.of("shop/web", members), List.of());
+    var status =
+        new HealthSurvey.Managed(
+            "c", "not ready", 1, false, "", 3, List.of(PodIds.tag(unready)), 120_000);
+    var group = new HealthSurvey.Group("shop/web", "shop/web/", 2, 3, true, false, status);
+    assertThat(survey(found, List.of(group)).present(List.of()).conditions())
+        .singleElement()
+        .returns(isWarning, it -> it.impact().isWarning());
+  }
+
   /** Of 400 pods, 90 keep failing and are ejected. The minimum is 300. */
   @ParameterizedTest
   @CsvSource({"310, true", "299, false"})
