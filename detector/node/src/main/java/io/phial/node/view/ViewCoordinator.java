@@ -201,6 +201,14 @@ public final class ViewCoordinator extends VerticleBase {
     }
     List<NodeInfo> ownSide =
         base.nodes().stream().filter(node -> reached.contains(node.id())).toList();
+    if (ownSide.isEmpty()) {
+      // These nodes have only just joined or returned, and nobody else can take their reports.
+      ownSide =
+          now.members().stream()
+              .map(PeerStatus::node)
+              .filter(node -> reached.contains(node.id()))
+              .toList();
+    }
     if (ownSide.isEmpty() || ownSide.equals(current.nodes())) {
       return;
     }

@@ -573,4 +573,23 @@ class ViewCoordinatorTest {
     assertThat(slots.isConfirmed()).isTrue();
     assertThat(store.view.epoch()).isEqualTo(18);
   }
+
+  @Test
+  void shouldGoOnAloneWhenItIsCutOffBeforeItGetsSlots() {
+    store.view = ShardsFixture.view("n1");
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
+    ViewCoordinator second = viewCoordinator("n2");
+    pass(second);
+    store.away = true;
+    gossip =
+        new GossipLoop.Snapshot(
+            List.of(member("n1", PeerState.UNREACHABLE), member("n2", PeerState.ALIVE)),
+            false,
+            false,
+            1);
+    for (int i = 0; i < 10; i++) {
+      pass(second);
+    }
+    assertThat(adopted).containsExactly(store.view, ShardsFixture.view("n2"));
+  }
 }
