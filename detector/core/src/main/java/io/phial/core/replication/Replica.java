@@ -90,6 +90,15 @@ public final class Replica {
 
   /** Continues from a disk. Call it before the first row is written. */
   public synchronized void load(DiskState disk, long nowNanos) {
+    long wallMicros = clockAt(nowNanos);
+    if (disk.clock() > wallMicros) {
+      // A wrong wall clock has once moved this clock ahead. The nodes that kept running still have
+      // that lead, so without it their earlier rows would supersede this node's later ones.
+      disk.rows().stream()
+          .max(Comparator.comparingLong(Row::clock))
+          .ifPresent(
+              last -> observe(wallMicros + last.clock() - last.atMillis() * 1_000, nowNanos));
+    }
     observe(disk.clock(), nowNanos);
     runningMillisAtStart = disk.runningMillis();
     disk.held().forEach(held::add);

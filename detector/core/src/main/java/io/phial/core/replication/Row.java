@@ -16,7 +16,7 @@ import java.util.Objects;
  * @param clock orders the rows; see {@link Replica#clock}
  * @param bornMillis when it was written, in the {@linkplain Replica#runningMillis running time} of
  *     the node that holds this copy
- * @param atMillis when it was written, in Unix time. It is only for people, and decides nothing.
+ * @param atMillis when it was written, in Unix time. It does not order the rows.
  * @param node the one that wrote it
  * @param text what it says
  */

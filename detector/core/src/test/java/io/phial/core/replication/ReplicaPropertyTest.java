@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import org.junit.jupiter.api.Test;
 
 /** Lets replicas write, exchange, save and restart in any order, and compares them with a model. */
 class ReplicaPropertyTest {
@@ -359,5 +360,21 @@ class ReplicaPropertyTest {
     RowBatch again = node.replica.batchOf(List.of(dropped), nowNanos);
     assertThat(node.replica.receive(again, nowNanos)).isEmpty();
     assertThat(node.replica.isHeld(dropped)).isTrue();
+  }
+
+  @Test
+  void shouldCountItsDowntimeWhileItsClockIsAheadOfTheWallClock() {
+    Replica before = new Replica("n1", 1, 1_000_000, 1_000_000, 0);
+    before.observe(5_000_000_000L, 0);
+    before.write(
+        ReplicationLane.FACTS, 0, before.clock(0), new Row.Text("k", "s", "", "{}"), 1_000_000, 0);
+
+    Map.of(1_030_000L, 5_030_000L, 900_000L, 5_000_000L, 6_000_000L, 6_000_000L)
+        .forEach(
+            (wallMillis, clockMillis) -> {
+              Replica after = new Replica("n1", 2, 1_000_000, wallMillis, 0);
+              after.load(before.state(0), 0);
+              assertThat(after.clock(0) / 1_000).isEqualTo(clockMillis);
+            });
   }
 }
