@@ -400,7 +400,12 @@ public final class Checker {
             .map(at -> Math.max(at, act.beginMillis()))
             .reduce(act.beginMillis() + act.step().silenceMillis(), Math::min);
     return switch (act.action()) {
-      case START, RESUME, GROUP -> NEVER;
+      case GROUP -> NEVER;
+      // A beat without an answer may register it, while it goes on to nodes that it cannot reach.
+      case START, RESUME ->
+          isCutOff(act.beginMillis(), act.beginMillis()) && act.isAcknowledged()
+              ? act.beginMillis() + DeadlineBounds.silenceMillisMin(act.step().timing())
+              : NEVER;
       // It sends nothing else while it waits for a node that does not answer.
       case ROAM ->
           isNearFault(act) && act.endMillis() > deadlines.earliestMillis(act)

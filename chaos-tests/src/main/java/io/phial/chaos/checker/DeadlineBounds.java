@@ -78,22 +78,27 @@ final class DeadlineBounds {
   /** Returns the earliest deadline after a crash or a hang, if no beat was lost. */
   long earliestMillis(Act act) {
     DeclaredTiming timing = act.step().timing();
-    long interval = timing.intervalMillis();
     long lastMillis =
         beats.stream()
             .filter(beat -> beat.answeredMillis() <= act.beginMillis())
             .mapToLong(Beat::sentMillis)
             .max()
             .orElse(Long.MIN_VALUE);
-    if (timing.hasTimeout()) {
-      return Math.max(act.beginMillis(), lastMillis + interval + timing.graceMillis());
-    }
     boolean isClosed =
         act.action() == Action.CRASH
+            && !timing.hasTimeout()
             && act.step().protocol() != Protocol.HTTP
             && act.step().protocol() != Protocol.UDP;
-    long floorMillis = interval * (interval > Story.INTERVAL_MILLIS ? 2 : FLOOR);
-    return isClosed ? act.beginMillis() : Math.max(act.beginMillis(), lastMillis + floorMillis);
+    return isClosed
+        ? act.beginMillis()
+        : Math.max(act.beginMillis(), lastMillis + silenceMillisMin(timing));
+  }
+
+  static long silenceMillisMin(DeclaredTiming timing) {
+    long interval = timing.intervalMillis();
+    return timing.hasTimeout()
+        ? interval + timing.graceMillis()
+        : interval * (interval > Story.INTERVAL_MILLIS ? 2 : FLOOR);
   }
 
   /** Returns the last time at which a new owner could still hear the client for two seconds. */

@@ -59,6 +59,19 @@ class CheckerTest {
   }
 
   @Test
+  void shouldAllowTheDeathOfAClientThatSpendsItsFirstDeadlineOnUnreachableNodes() {
+    answeredAt(25).partial(20, "DEAD").event(25, "ALIVE").breaks();
+    answeredAt(25).partial(14, "DEAD").event(25, "ALIVE").breaks(ACCURACY);
+    answeredAt(13).partial(20, "DEAD").event(25, "ALIVE").breaks(ACCURACY);
+  }
+
+  private static Client answeredAt(int at) {
+    Client client = new Client(new History(false), "c3").partition(0).starts(12).event(13, "ALIVE");
+    client.history.finish("c3", ACKNOWLEDGED, 0, at * 1_000L);
+    return client;
+  }
+
+  @Test
   void shouldAllowAVerdictToCrossARestartButNotToOutlastIt() {
     running().does(10, CRASH).starts(14).event(15, "DEAD").event(16, "ALIVE").breaks();
     running().does(10, HANG).starts(14).event(25, "DEAD").event(26, "ALIVE").breaks(ACCURACY);
