@@ -97,6 +97,10 @@ public final class ViewCoordinator extends VerticleBase {
 
   private boolean waiting;
   private long storedEpoch;
+
+  /** The view store's members at the last read. A merge can change the view but not its epoch. */
+  private Set<String> storeMembers = Set.of();
+
   private long unheardSinceNanos;
   private boolean overdue;
   private long overdueSinceNanos;
@@ -170,7 +174,11 @@ public final class ViewCoordinator extends VerticleBase {
 
   // While the view is unconfirmed, keep polling until the stored view can be adopted again.
   private boolean isReadDue() {
-    boolean isNews = unsure || store.viewEpoch() != storedEpoch || !slotOwners.isConfirmed();
+    boolean isNews =
+        unsure
+            || store.viewEpoch() != storedEpoch
+            || !slotOwners.isConfirmed()
+            || !storeMembers.equals(store.memberIds());
     return isNews && clock.getAsLong() - readNanos >= READ_NANOS;
   }
 
@@ -330,6 +338,7 @@ public final class ViewCoordinator extends VerticleBase {
     busy = true;
     unsure = true;
     readNanos = clock.getAsLong();
+    storeMembers = new HashSet<>(store.memberIds());
     int timesDeclaredDead = slotOwners.timesDeclaredDead();
     store
         .readView()
@@ -367,6 +376,15 @@ public final class ViewCoordinator extends VerticleBase {
     } else if (previous != null && next.epoch() < previous.epoch() && isNewsAgain(next)) {
       // The others have restarted without this node, and count from 1. It would never follow them.
       write(next.withEpoch(previous.epoch() + 1));
+    } else if (previous != null
+        && next.epoch() == previous.epoch()
+        && slotOwners.isConfirmed()
+        && !next.equals(previous)) {
+      // Two view stores have merged, and each had counted to this epoch.
+      unsure = true;
+      if (gossip.get().rosterMajority()) {
+        write(next.withEpoch(next.epoch() + 1));
+      }
     }
   }
 

@@ -592,4 +592,18 @@ class ViewCoordinatorTest {
     }
     assertThat(adopted).containsExactly(store.view, ShardsFixture.view("n2"));
   }
+
+  @Test
+  void shouldFollowAMergedViewStoreThatHasAnotherViewOfTheSameEpoch() {
+    store.view = ShardsFixture.view("n2");
+    store.memberIds = Set.of("n2");
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
+    ViewCoordinator second = viewCoordinator("n2");
+    pass(second);
+    View merged = ShardsFixture.view("n1", "n2");
+    store.view = merged;
+    store.memberIds = Set.of("n1", "n2");
+    pass(second);
+    assertThat(adopted).last().isEqualTo(merged.withEpoch(2)).isEqualTo(store.view);
+  }
 }
