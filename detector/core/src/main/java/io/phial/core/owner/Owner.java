@@ -1147,7 +1147,7 @@ public final class Owner {
   private boolean replaces(ServiceState state, int row, long nowNanos) {
     ClientRecord stored = state.record();
     long lead = state.version() - version(row, nowNanos);
-    if (lead > 0 && stored != null && isDeadEvenSo(row, stored, lead, nowNanos)) {
+    if (lead > 0 && stored != null && isDeadEvenSo(row, stored, state.version(), nowNanos)) {
       shard.versions().onReport(row, ServiceState.clockOf(state.version()));
       changed.add(state.id());
       return false;
@@ -1180,13 +1180,15 @@ public final class Owner {
   }
 
   /** A later beat refutes no death by silence if its own deadline has passed too. */
-  private boolean isDeadEvenSo(int row, ClientRecord stored, long lead, long nowNanos) {
+  private boolean isDeadEvenSo(int row, ClientRecord stored, long version, long nowNanos) {
+    long ageNanos = 1_000 * (actions.clockAt(nowNanos) - ServiceState.clockOf(version));
     return shard.verdict(row) == Verdict.DEAD
         && !shard.hasReportedFailure(row)
         && !stored.isOver()
         && stored.quietUntilEpochMillis() == 0
         && stored.spec().equals(shard.spec(row))
-        && shard.isPastDeadline(row, nowNanos - 1_000 * ServiceState.clockOf(lead));
+        && shard.isPastDeadline(
+            row, nowNanos - shard.snapshot(row, nowNanos).silenceNanos() + ageNanos);
   }
 
   /** Whether a record shows a goodbye or a failure that was sent after a datagram. */

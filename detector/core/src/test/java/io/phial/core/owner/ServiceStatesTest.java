@@ -66,6 +66,17 @@ class ServiceStatesTest {
   }
 
   @Test
+  void shouldLetARecentBeatUndoADeathThatAnOlderOneHasNot() {
+    f.n3.request(http(udp(1)));
+    ClientRecord alive = f.records.get(ID);
+    f.pass(60_000);
+    f.receive(alive, 30_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    f.receive(alive, 1_000);
+    assertThat(f.verdict()).isNotEqualTo(DEAD);
+  }
+
+  @Test
   void shouldNotUndoADeathWithAnOwnBeatThatIsPastItsDeadlineToo() {
     f.everySecond(5, () -> f.n3.request(http(udp(1))));
     f.n1.owner.impaired(true, f.now);
