@@ -50,7 +50,7 @@ public final class ClientStore {
   private static final long TIMINGS_MILLIS_MAX = 2_000;
 
   private static final long RETRY_MILLIS = 90_000;
-  private static final int GOODBYES_MAX = 1_024;
+  private static final int ENDS_MAX = 1_024;
   private static final int DROPPED_REMOVALS_MAX = 1 << 16;
 
   /** Runs tasks for a node's takeover. */
@@ -58,6 +58,9 @@ public final class ClientStore {
     /** Runs a task at once, with the time and under the takeover's lock. */
     void run(ObjLongConsumer<Takeover> task);
   }
+
+  /** A saved goodbye or failure, with what the logical clock showed at that instant. */
+  private record End(ServiceState state, ClientRecord record, long atNanos, long clock) {}
 
   private final ReplicatedStore replicatedStore;
   private final Loop loop;
@@ -75,9 +78,8 @@ public final class ClientStore {
   /** The slots with services that a full shard has not registered. Only the loop uses it. */
   private final BitSet unlisted = new BitSet();
 
-  /** The latest goodbyes that this node has saved, by id. */
-  private final Map<String, ServiceState> goodbyes =
-      Collections.synchronizedMap(new LruMap<>(GOODBYES_MAX));
+  /** The latest goodbyes and reported failures that this node has saved, by id. */
+  private final Map<String, End> ends = Collections.synchronizedMap(new LruMap<>(ENDS_MAX));
 
   private volatile boolean hasUnreadable;
 
@@ -112,7 +114,7 @@ public final class ClientStore {
     for (Row row : rows) {
       if (row.hasServiceState() && !replicatedStore.isOwn(row)) {
         slots.set(Slots.slotOf(row.text().subject()));
-        repeatGoodbye(row);
+        repeatEnd(row);
       } else if (row.text().kind().equals(RESTART) && replicatedStore.millisBeforeStart(row) <= 0) {
         onRestart(row);
       }
@@ -133,29 +135,42 @@ public final class ClientStore {
   }
 
   /**
-   * An incarnation ends after its beats, even if this node has started with a clock that is behind.
-   * A node that it has just met may bring those beats, and take the client's slot before any owner
+   * Keeps an end after earlier beats, even if this node has started with a clock that is behind. A
+   * node that it has just met may bring those beats, and take the client's slot before any owner
    * has seen both states.
    */
-  private void repeatGoodbye(Row foreign) {
-    ServiceState own = goodbyes.remove(foreign.text().subject());
-    ClientRecord left = own == null ? null : own.record();
-    if (own == null || left == null) {
+  private void repeatEnd(Row foreign) {
+    String id = foreign.text().subject();
+    End own = ends.get(id);
+    ClientRecord other = own == null ? null : decode(foreign);
+    if (own == null
+        || other == null
+        || foreign.generation() <= own.state.version()
+        || !ends.remove(id, own)) {
       return;
     }
-    ClientRecord other = decode(foreign);
-    if (other == null || foreign.generation() <= own.version()) {
-      goodbyes.put(own.id(), own);
-    } else if (!other.isOver()
-        && other.spec().incarnation() == left.spec().incarnation()
+    long foreignClock = ServiceState.clockOf(foreign.generation());
+    long jumpMicros = replicatedStore.clockAt(own.atNanos) - own.clock;
+    long clock = ServiceState.clockOf(own.state.version()) + jumpMicros;
+    // The jump says nothing about a row whose writer was behind too.
+    boolean isFromAhead = foreignClock > replicatedStore.clock() - jumpMicros;
+    if (own.record.verdict() == Verdict.LEFT
+        && !other.isOver()
+        && other.spec().incarnation() != 0
+        && other.spec().incarnation() == own.record.spec().incarnation()
         && replicatedStore.mayLackStates()) {
-      long version =
-          ServiceState.version(
-              Math.max(replicatedStore.clock(), ServiceState.clockOf(foreign.generation())),
-              Verdict.LEFT);
-      var unused =
-          save(new ServiceState(own.id(), left, version, 0), null, replicatedStore.epochMillis());
+      // An incarnation says goodbye after all its beats.
+      clock = Math.max(replicatedStore.clock(), foreignClock);
+    } else if (!isFromAhead || foreignClock >= clock) {
+      return;
     }
+    long version = ServiceState.version(clock, own.record.verdict());
+    long failure = own.record.verdict() == Verdict.DEAD ? version : 0;
+    var unused =
+        save(
+            new ServiceState(id, own.record, version, failure),
+            null,
+            replicatedStore.epochMillis());
   }
 
   private void onRestart(Row fact) {
@@ -180,10 +195,12 @@ public final class ClientStore {
     ClientRecord record = state.record();
     String encoded =
         record == null ? "" : Base64.getEncoder().encodeToString(ClientRecordCodec.encode(record));
-    if (record != null && record.verdict() == Verdict.LEFT && record.spec().incarnation() != 0) {
-      goodbyes.put(state.id(), state);
+    if (record != null
+        && (record.verdict() == Verdict.LEFT || state.failure() == state.version())) {
+      long nowNanos = loop.nowNanos();
+      ends.put(state.id(), new End(state, record, nowNanos, replicatedStore.clockAt(nowNanos)));
     } else {
-      goodbyes.remove(state.id());
+      ends.remove(state.id());
     }
     List<Row> rows = new ArrayList<>(2);
     if (state.failure() != 0) {

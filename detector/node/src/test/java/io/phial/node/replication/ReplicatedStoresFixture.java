@@ -41,11 +41,16 @@ public final class ReplicatedStoresFixture {
 
   /** Creates a node without starting it. It takes the place and the disk of one with this id. */
   public Node node(String id) {
+    return node(id, 0);
+  }
+
+  /** As above, with a wall clock that is ahead from the start. */
+  public Node node(String id, long aheadMillis) {
     Node before = nodes.get(id);
     if (before != null) {
       before.kill();
     }
-    Node node = new Node(id, before == null ? new MapDisk() : before.disk);
+    Node node = new Node(id, before == null ? new MapDisk() : before.disk, aheadMillis);
     nodes.put(id, node);
     return node;
   }
@@ -115,7 +120,8 @@ public final class ReplicatedStoresFixture {
     private boolean isAlive = true;
     private boolean isStarted;
 
-    private Node(String id, MapDisk disk) {
+    private Node(String id, MapDisk disk, long aheadMillis) {
+      this.aheadMillis = aheadMillis;
       this.id = id;
       this.disk = disk;
       replicatedStore =

@@ -1,0 +1,60 @@
+package io.phial.node.owner;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.Verdict;
+import io.phial.core.record.ClientRecord;
+import io.phial.core.record.ServiceState;
+import io.phial.core.replication.Row;
+import io.phial.core.spec.ClientSpec;
+import io.phial.node.cluster.RecordingViewStore;
+import io.phial.node.replication.ReplicatedStoresFixture;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ClientStoreTest {
+  private final ReplicatedStoresFixture stores = new ReplicatedStoresFixture();
+
+  private ClientStore start(ReplicatedStoresFixture.Node node) {
+    var timings = new RecordingViewStore();
+    var clients = new ClientStore(node.replicatedStore, 1, timings, timings, task -> {});
+    node.start();
+    return clients;
+  }
+
+  private void save(ClientStore clients, Verdict verdict) {
+    var record = new ClientRecord(ClientSpec.of("pump"), "n", verdict, 1, new byte[0]);
+    long version = ServiceState.version(clients.replicatedStore().clock(), verdict);
+    var state = new ServiceState("pump", record, version, verdict == Verdict.DEAD ? version : 0);
+    assertThat(clients.save(state, null, 1)).isNotEmpty();
+    stores.pass(2_000);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"LEFT, true", "LEFT, false", "DEAD, true", "DEAD, false"})
+  void shouldOrderAnEndByItsRealTimeWhenTheClockWasBehind(Verdict end, boolean isLast) {
+    ReplicatedStoresFixture.Node behind = stores.node("n1");
+    behind.isCutOff = true;
+    List<Row> rows = new ArrayList<>();
+    behind.replicatedStore.listen(rows::addAll);
+    ClientStore first = start(behind);
+    ClientStore second = start(stores.node("n2", 3_600_000));
+    save(second, Verdict.ALIVE);
+    save(first, end);
+    if (!isLast) {
+      save(second, Verdict.ALIVE);
+    }
+
+    behind.isCutOff = false;
+    stores.pass(10_000);
+    assertThat(
+            rows.stream()
+                .filter(Row::hasServiceState)
+                .max(Comparator.comparing(Row::generation))
+                .map(Row::node))
+        .contains(isLast ? "n1" : "n2");
+  }
+}
