@@ -112,7 +112,10 @@ final class IncidentDurations {
     Attempt last = attempts.get(episode(row));
     if (row.alert().openedAtMillis() == 0) {
       // The history's row about its beginning is written when it opens, a few seconds from now.
-      return Math.abs(row.dueAtMillis() - nowMillis) < REPEAT_MILLIS;
+      // One that its group's alert holds back can open at any time.
+      return Math.abs(row.dueAtMillis() - nowMillis) < REPEAT_MILLIS
+          || (row.alert().kind() == Alert.Kind.CLIENT
+              && (last == null || nowMillis - last.atMillis >= REPEAT_MILLIS));
     }
     // A node that takes an alert over may still lack the history of its beginning.
     return row.steadyAtMillis() == 0

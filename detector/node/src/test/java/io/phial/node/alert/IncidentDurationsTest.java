@@ -30,6 +30,17 @@ class IncidentDurationsTest {
   }
 
   @Test
+  void shouldMeasureAClientsAlertThatAnotherHoldsBack() {
+    Alert alert = Alert.of("client:a", Alert.Kind.CLIENT, "a", 1, "why", 0, 0);
+    var row = new SavedAlert(alert, List.of(), 1, 0, 0, false, 1, 0, false, 0, false, false, null);
+    for (long nowMillis = 60_000; nowMillis <= 66_000; nowMillis += 1_000) {
+      meter.measure(List.of(row), nowMillis, 0);
+    }
+
+    assertThat(measuredAt).containsExactly(60_000L, 65_000L);
+  }
+
+  @Test
   void shouldMeasureAnAlertOnceWhenItOpens() {
     step(OPENED_MILLIS, 0);
     step(20_000, 0);
