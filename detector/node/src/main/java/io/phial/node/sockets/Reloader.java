@@ -10,6 +10,7 @@ import io.vertx.core.file.FileSystem;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,11 +48,16 @@ public final class Reloader {
   public void start(Vertx vertx, Duration period, Supplier<Future<Boolean>> reload) {
     vertx.setTimer(
         period.toMillis(),
-        timer ->
+        timer -> {
+          try {
             reload
                 .get()
                 .andThen(done -> count(vertx, done))
-                .onComplete(done -> start(vertx, period, reload)));
+                .onComplete(done -> start(vertx, period, reload));
+          } catch (RejectedExecutionException stopping) {
+            // Vert.x closes its workers before its timers.
+          }
+        });
   }
 
   private void count(Vertx vertx, AsyncResult<Boolean> result) {
