@@ -27,6 +27,9 @@ class BrokenCoreTest {
   /** CI runs this class at a low priority. */
   private static final Duration LIMIT = Duration.ofMinutes(20);
 
+  /** The rarest race below is in about one seed of ten. */
+  private static final int SEEDS_MAX = 60;
+
   private static final String CHECK = "check --sim --duration 90s --nodes 3 --overlap 1 ";
 
   @ParameterizedTest(name = "{0}")
@@ -51,54 +54,59 @@ class BrokenCoreTest {
     assertThat(result.exitCode()).isOne();
   }
 
-  // Few seeds have the race that needs the age. If the core changes, try --seeds 20 for another.
+  // Any change of timing gives a seed another run. So a row's seed is only where the search starts.
   @ParameterizedTest(name = "{0}")
   @CsvSource(
       delimiter = '|',
       textBlock =
           """
-          acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isRetried()) request.answer(Reply.APPLIED); | --seed 3 --clients services --gap 250ms --faults kill-all,full-disk --loss 30 | confirmations
-          ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seed 4 --clients services --gap 250ms --faults freeze | '(agreement|confirmations)'
-          holds no verdicts | owner/Owner | onLag(lagNanos, | onLag(0, | --seed 1 --clients services --gap 500ms --faults none --loss 30 | accuracy
-          misses no expected client | owner/Owner | && !shard.isSettling() | && false | --seed 1 --clients expected --gap 8s --faults none | completeness
-          counts the taken over as gone | health/Health | UNCERTAIN(Level.UNSURE, true) | UNCERTAIN(Level.UNSURE, false) | --seed 1 --clients steady,groups --faults kill | groups
-          counts those that left | health/Health | LEFT(Level.WELL, false) | LEFT(Level.WELL, true) | --seed 1 --clients services,groups --gap 4s --faults none | groups
-          ignores blind time | shard/Deadlines | verdict == Verdict.DEAD ? blind : blind.withoutMassFailures() | none | --seed 1 --clients steady,devices --faults freeze,broker-away | accuracy
-          gives no grace after a takeover | shard/Deadlines | add(row, own); | {} | --seed 3 --clients steady --faults freeze,kill,stop-all | accuracy
-          never alerts about blind time | alert/HealthSurvey | conditions.add(blind(one)) | {} | --seed 1 --clients devices --faults broker-down | promise
-          alerts only about long blind periods | shard/Shard | 'postponed > 0 || isOngoing' | isOngoing | --seed 55 --clients devices --faults broker-flaps | promise
-          takes the dead for well | health/Health | DEAD(Level.FAILING, false), | DEAD(Level.WELL, false), | --seed 1 --clients services --gap 8s --faults none | delivery
-          acknowledges before any disk has it | replication/ReplicatedStore | return request.durable().future(); | return Future.succeededFuture(); | --seed 1 --clients operators --gap 4s --faults full-disk | durability
-          forgets removals | replication/Replica | taken.addAll(own); | own.stream().filter(row -> !row.isRemoval()).forEach(taken::add); | --seed 1 --clients operators --gap 4s --faults kill-all | removals
-          lets the first disk win | owner/ClientStore | row.hasServiceState() && !replicatedStore.isOwn(row) | false | --seed 1 --clients services --gap 1s --faults partition | confirmations
-          counts no failed check | check/CheckTable | entry.unflushedMillis.add(millis); | {} | --seed 3 --clients sites --faults none | share
-          dates an outage from its verdict | shard/ClientJudge | Onset onset = onset(row, to, nowNanos); | Onset onset = new Onset(nowNanos, nowNanos); | --seed 1 --clients services --gap 8s --faults none | length
-          takes a group without members for gone | availability/Availability | minimum > 0 ? State.DOWN : State.LEFT | State.LEFT | --seed 6 --clients services,groups --gap 8s --faults none | length
-          knows nothing | availability/UnknownPeriods | isWatching && !isHalfBlind ? null : Cause.BLIND | Cause.BLIND | --seed 1 --clients steady --faults none | unknown time
-          lets the chat count until an alert closes | alert/ReceiverMessages | nowMillis : row.recoveredAtMillis() | nowMillis : alert.closedAtMillis() | --seed 1 --clients sites --faults none | same numbers
-          waits for a fifth failure | shard/ProbeResultHandler | >= failures) | > failures) | --seed 1 --clients sites --faults none | detection time
-          asks no witness | probe/ProbingNodeSelector | WITNESSES = 2; | WITNESSES = 0; | --seed 7 --clients sites --faults none | accuracy
+          acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isRetried()) request.answer(Reply.APPLIED); | 3 | --clients services --gap 250ms --faults kill-all,full-disk --loss 30 | confirmations
+          ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | 4 | --clients services --gap 250ms --faults freeze | '(agreement|confirmations)'
+          holds no verdicts | owner/Owner | onLag(lagNanos, | onLag(0, | 6 | --clients services --gap 500ms --faults none --loss 30 | accuracy
+          misses no expected client | owner/Owner | && !shard.isSettling() | && false | 1 | --clients expected --gap 8s --faults none | completeness
+          counts the taken over as gone | health/Health | UNCERTAIN(Level.UNSURE, true) | UNCERTAIN(Level.UNSURE, false) | 1 | --clients steady,groups --faults kill | groups
+          counts those that left | health/Health | LEFT(Level.WELL, false) | LEFT(Level.WELL, true) | 1 | --clients services,groups --gap 4s --faults none | groups
+          ignores blind time | shard/Deadlines | verdict == Verdict.DEAD ? blind : blind.withoutMassFailures() | none | 1 | --clients steady,devices --faults freeze,broker-away | accuracy
+          gives no grace after a takeover | shard/Deadlines | add(row, own); | {} | 3 | --clients steady --faults freeze,kill,stop-all | accuracy
+          never alerts about blind time | alert/HealthSurvey | conditions.add(blind(one)) | {} | 1 | --clients devices --faults broker-down | promise
+          alerts only about long blind periods | shard/Shard | 'postponed > 0 || isOngoing' | isOngoing | 55 | --clients devices --faults broker-flaps | promise
+          takes the dead for well | health/Health | DEAD(Level.FAILING, false), | DEAD(Level.WELL, false), | 1 | --clients services --gap 8s --faults none | delivery
+          acknowledges before any disk has it | replication/ReplicatedStore | return request.durable().future(); | return Future.succeededFuture(); | 1 | --clients operators --gap 4s --faults full-disk | durability
+          forgets removals | replication/Replica | taken.addAll(own); | own.stream().filter(row -> !row.isRemoval()).forEach(taken::add); | 1 | --clients operators --gap 4s --faults kill-all | removals
+          lets the first disk win | owner/ClientStore | row.hasServiceState() && !replicatedStore.isOwn(row) | false | 1 | --clients services --gap 1s --faults partition | confirmations
+          counts no failed check | check/CheckTable | entry.unflushedMillis.add(millis); | {} | 3 | --clients sites --faults none | share
+          dates an outage from its verdict | shard/ClientJudge | Onset onset = onset(row, to, nowNanos); | Onset onset = new Onset(nowNanos, nowNanos); | 1 | --clients services --gap 8s --faults none | length
+          takes a group without members for gone | availability/Availability | minimum > 0 ? State.DOWN : State.LEFT | State.LEFT | 6 | --clients services,groups --gap 8s --faults none | length
+          knows nothing | availability/UnknownPeriods | isWatching && !isHalfBlind ? null : Cause.BLIND | Cause.BLIND | 1 | --clients steady --faults none | unknown time
+          lets the chat count until an alert closes | alert/ReceiverMessages | nowMillis : row.recoveredAtMillis() | nowMillis : alert.closedAtMillis() | 1 | --clients sites --faults none | same numbers
+          waits for a fifth failure | shard/ProbeResultHandler | >= failures) | > failures) | 1 | --clients sites --faults none | detection time
+          asks no witness | probe/ProbingNodeSelector | WITNESSES = 2; | WITNESSES = 0; | 7 | --clients sites --faults none | accuracy
           """)
   void shouldBeCaughtByTheChecker(
       String what,
       String file,
       String right,
       String wrong,
+      int firstSeed,
       String options,
       String rule,
       @TempDir Path classes)
       throws Exception {
-    List<String> args = List.of((CHECK + "--shrink none " + options).split(" "));
-    Tool.Result result = runBroken(file, right, wrong, classes, args);
-    assertThat(result.output()).as(what).containsPattern("([a-z][0-9]+|cluster), " + rule + ": ");
+    Pattern finding = Pattern.compile("([a-z][0-9]+|cluster), " + rule + ": ");
+    compileBroken(file, right, wrong, classes);
+    int seed = firstSeed;
+    List<String> args;
+    Tool.Result result;
+    do {
+      args = List.of((CHECK + "--shrink none --seed " + seed + " " + options).split(" "));
+      result = run(classes, args);
+    } while (!finding.matcher(result.output()).find() && ++seed < firstSeed + SEEDS_MAX);
+    assertThat(result.output()).as("%s, in %d seeds", what, SEEDS_MAX).containsPattern(finding);
     assertThat(result.exitCode()).isOne();
 
     StringWriter intact = new StringWriter();
     Main.commandLine().setOut(new PrintWriter(intact)).execute(args.toArray(String[]::new));
-    assertThat(intact.toString())
-        .as("the intact core")
-        .isNotEmpty()
-        .doesNotContainPattern("([a-z][0-9]+|cluster), " + rule + ": ");
+    assertThat(intact.toString()).as("the intact core").isNotEmpty().doesNotContainPattern(finding);
   }
 
   @Test
@@ -140,6 +148,12 @@ class BrokenCoreTest {
 
   private static Tool.Result runBroken(
       String file, String right, String wrong, Path classes, List<String> args) throws Exception {
+    compileBroken(file, right, wrong, classes);
+    return run(classes, args);
+  }
+
+  private static void compileBroken(String file, String right, String wrong, Path classes)
+      throws Exception {
     Path source =
         Stream.of("core", "membership", "node")
             .map(it -> Path.of("../detector", it, "src/main/java/io/phial", it, file + ".java"))
@@ -151,8 +165,6 @@ class BrokenCoreTest {
     Files.writeString(broken, Files.readString(source).replace(right, wrong));
     String[] options = {"-proc:none", "-d", classes.toString(), broken.toString()};
     assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, options)).isZero();
-
-    return run(classes, args);
   }
 
   private static Tool.Result run(Path classes, List<String> args) throws Exception {
