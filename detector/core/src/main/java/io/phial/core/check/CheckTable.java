@@ -126,10 +126,16 @@ public final class CheckTable {
           entry != null && !isOver(row) && entry.isStale(atNanos)
               ? withoutLastFailures(known, periodMillis)
               : new CheckResults(known.count(), known.failed(), periodMillis, known.cause());
+      long missingNanos = 0;
       if (entry != null) {
         endLastFailure(clients.id(row), entry, atNanos);
+        missingNanos = Math.min(gapNanos, atNanos - entry.window.atNanos() - periodMillis * MILLI);
       }
-      update(row, before.after(cut(row, problem)), 1, atNanos).window.onGap(gapNanos);
+      CheckWindow window = update(row, before.after(cut(row, problem)), 1, atNanos).window;
+      window.onGap(gapNanos);
+      if (window.isFailing() && missingNanos >= periodMillis * MILLI) {
+        window.onMissingCalls();
+      }
     }
   }
 

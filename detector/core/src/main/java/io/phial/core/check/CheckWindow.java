@@ -52,6 +52,12 @@ public final class CheckWindow {
     gapNanos = Math.max(0, failingSinceNanos - earliestNanos);
   }
 
+  /** Notes that calls were missing amid the present failures. The service may have been well. */
+  void onMissingCalls() {
+    gapNanos = gapNanos() + atNanos - failingSinceNanos;
+    failingSinceNanos = atNanos;
+  }
+
   /** Notes for how long there was no check before the latest, if that one began the failures. */
   void onGap(long nanos) {
     gapNanos = gapNanos < 0 ? nanos : gapNanos;
@@ -92,7 +98,7 @@ public final class CheckWindow {
     return results.failuresInARow() > 0;
   }
 
-  /** Returns when the first of the present failures in a row began. */
+  /** Returns since when the service has failed every check, without a call that is missing. */
   public long failingSinceNanos() {
     return failingSinceNanos;
   }

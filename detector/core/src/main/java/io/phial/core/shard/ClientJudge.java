@@ -602,11 +602,7 @@ final class ClientJudge {
     long missedNanos =
         Nanos.earlier(nowNanos, clients.lastArrivalNanos(row) + clients.intervalNanos(row));
     if (window != null && window.isFailing()) {
-      long sinceNanos =
-          probe == null
-              ? window.failingSinceNanos()
-              : Nanos.later(window.failingSinceNanos(), probe.blindUntilNanos);
-      return new Onset(sinceNanos - window.gapNanos(), sinceNanos);
+      return new Onset(window.failingSinceNanos() - window.gapNanos(), window.failingSinceNanos());
     } else if (probe != null && probe.isBlind()) {
       return new Onset(to == Verdict.UNKNOWN ? missedNanos : probe.blindSinceNanos, nowNanos);
     } else if ((to == Verdict.ALIVE || to == Verdict.LEFT) && !isJob(row)) {

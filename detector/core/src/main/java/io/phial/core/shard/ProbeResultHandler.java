@@ -66,7 +66,7 @@ public final class ProbeResultHandler {
 
   void mark(int row, boolean isProbed) {
     if (row != ClientTable.NONE && clients.isProbed(row) != (isProbed && !judge.isJob(row))) {
-      clients.probe(row, clients.isProbed(row) ? null : new ProbeState(clock.nowNanos()));
+      clients.probe(row, clients.isProbed(row) ? null : new ProbeState());
       if (!judge.verdict(row).isOver()) {
         judge.arm(row);
       }
@@ -123,10 +123,7 @@ public final class ProbeResultHandler {
     }
     if (isMade) {
       // A target that has just answered another node is not DEAD.
-      onFailed(
-          row,
-          result.outcome() == ProbeResult.Outcome.LOST ? Integer.MAX_VALUE : failures,
-          beganNanos);
+      onFailed(row, result.outcome() == ProbeResult.Outcome.LOST ? Integer.MAX_VALUE : failures);
     } else {
       judge.onUnprobed(row, result.cause());
     }
@@ -157,12 +154,8 @@ public final class ProbeResultHandler {
     judge.arm(row);
   }
 
-  private void onFailed(int row, int failures, long beganNanos) {
-    ProbeState probe = Objects.requireNonNull(clients.probe(row));
-    if (probe.isBlind()) {
-      probe.trouble = "";
-      probe.blindUntilNanos = beganNanos;
-    }
+  private void onFailed(int row, int failures) {
+    Objects.requireNonNull(clients.probe(row)).trouble = "";
     CheckWindow window = Objects.requireNonNull(judge.checks().of(row));
     if (judge.verdict(row) == Verdict.DEAD) {
       return;

@@ -8,15 +8,8 @@ final class ProbeState {
   /** When the trouble began. Valid while there is any. */
   long blindSinceNanos;
 
-  /** When the last trouble ended, or long ago. */
-  long blindUntilNanos;
-
   /** For how long calls were missing before its last result. */
   long gapNanos;
-
-  ProbeState(long nowNanos) {
-    blindUntilNanos = nowNanos - Long.MAX_VALUE / 4;
-  }
 
   boolean isBlind() {
     return !trouble.isEmpty();

@@ -189,6 +189,18 @@ class CheckResultsTest {
   }
 
   @Test
+  void shouldNotStretchAnOutageOverTheTimeInWhichItsOwnerWasAway() {
+    probe("...xx");
+    f.pass(8_000);
+    f.kill(f.n1);
+    probe("xx");
+
+    assertThat(last().atNanos() - last().onset().sinceNanos()).isLessThan(2 * SECOND);
+    assertThat(unknownMillisBeforeDeath()).isGreaterThanOrEqualTo(10_000);
+    assertThat(failedChecks()).hasSize(2);
+  }
+
+  @Test
   void shouldNotJudgeAProbeByItsSilenceAfterATakeover() {
     probe("...");
     f.everySecond(40, () -> f.n1.send(NOT_MADE));
