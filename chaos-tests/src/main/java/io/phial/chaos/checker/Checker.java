@@ -247,13 +247,24 @@ public final class Checker {
       Act earlier = acts.get(i);
       // A silence that was announced without an answer may still take effect.
       boolean mayHold = earlier.action() == Action.QUIET && !earlier.equals(act);
-      if (mayHold || (earlier.isAcknowledged() && !wasTurnedAway(i))) {
+      if (mayHold || (earlier.isAcknowledged() && !wasTurnedAway(i) && !isLostReturn(i, act))) {
         return Optional.of(earlier)
             .filter(it -> it.action() == Action.QUIET || it.action() == Action.EXPECT)
             .filter(it -> !it.equals(act));
       }
     }
     return Optional.empty();
+  }
+
+  /** True if a crash may have lost the plain beats with which a service ended its silence early. */
+  private boolean isLostReturn(int index, Act end) {
+    Act start = acts.get(index);
+    return index > 0
+        && acts.get(index - 1).action() == Action.QUIET
+        && start.action().isBeating()
+        && !start.equals(end)
+        && !mustHold(end)
+        && AllowedLosses.isLostInCrash(history, id, start, end, endMillis);
   }
 
   private long computeLimitMillis(Act act) {

@@ -215,6 +215,16 @@ class CheckerTest {
   }
 
   @Test
+  void shouldLetACrashLoseOnlyTheLastTwoSecondsOfAReturnFromSilence() {
+    for (int returnsAt : List.of(38, 39)) {
+      Client client =
+          running().says(10, QUIET, 1_000, ACKNOWLEDGED).starts(returnsAt).does(40, CRASH);
+      client.fault(NodeFault.Kind.KILL, 41, 50).history.crashed(0, 41_000);
+      assertThat(client.check("UNKNOWN").hasPassed()).isEqualTo(returnsAt == 39);
+    }
+  }
+
+  @Test
   void shouldWantALostServiceRegisteredAgainUnlessItsBeatsWereRefused() {
     for (boolean isRefused : List.of(false, true)) {
       Client client = running().fault(NodeFault.Kind.KILL_ALL, 1, 15).beats(4, 13).does(14, HANG);
