@@ -218,14 +218,16 @@ final class AllowedDelays {
    */
   long awaitedMillis(long fromMillis, long limitMillis) {
     long awaited = 0;
-    for (Outage outage : history.outages(fromMillis - RESTART_MILLIS, limitMillis)) {
+    for (Outage outage : history.outages(fromMillis - RESTART_MILLIS, Long.MAX_VALUE)) {
       boolean mayBeUnheard =
           fromMillis <= outage.endMillis() + RETURN_MILLIS
               || !history
                   .outages(
                       Math.max(outage.endMillis() + 1, fromMillis - RETURN_MILLIS), limitMillis)
                   .isEmpty();
-      if (outage.isRestartOfAll() && mayBeUnheard) {
+      // A restart during that minute begins another.
+      boolean isInTime = outage.beginMillis() <= Math.max(limitMillis, awaited);
+      if (outage.isRestartOfAll() && mayBeUnheard && isInTime) {
         awaited = limitMillis(outage.endMillis() + RESTART_MILLIS);
       }
     }
