@@ -80,22 +80,25 @@ final class DurabilityRules {
     for (Attempt one : attempts) {
       boolean isCalm =
           !history.isLossy() && history.outages(one.beginMillis(), one.endMillis()).isEmpty();
-      if (isCalm && one.isUnsure()) {
+      if (isCalm && one.isUnsure() && (one.verb() != Verb.PING || hasValidUrl(one))) {
         find(Rule.RECOVERY, "without any fault at " + seconds(one.beginMillis()) + ": " + one);
       } else if (one.is(Status.DONE) && isWithoutAnyDisk(one)) {
         find(
             Rule.DURABILITY,
             "all disks were full at " + seconds(one.beginMillis()) + ", but: " + one);
-      } else if (one.verb() == Verb.PING
-          && one.is(Status.NOT_FOUND)
-          && urls().stream()
-              .filter(url -> url.answer().secret().equals(one.call().secret()))
-              .anyMatch(url -> mustWork(url, one.endMillis()))) {
+      } else if (one.verb() == Verb.PING && one.is(Status.NOT_FOUND) && hasValidUrl(one)) {
         find(
             Rule.DURABILITY,
             "its ping URL was unknown at " + seconds(one.endMillis()) + ": " + one);
       }
     }
+  }
+
+  /** False if a call without an answer may have replaced the URL, for example. */
+  private boolean hasValidUrl(Attempt ping) {
+    return urls().stream()
+        .filter(url -> url.answer().secret().equals(ping.call().secret()))
+        .anyMatch(url -> mustWork(url, ping.endMillis()));
   }
 
   /** A call that removes something may find it removed already, and then needs no disk. */
