@@ -155,9 +155,8 @@ public record Availability(
     long downSinceMillis = Long.MIN_VALUE;
     for (int i = 0; i < steps.size(); i++) {
       Step step = steps.get(i);
-      // A suspicion counts as what came of it. Both sides of a partition may have had it.
       next = Math.max(next, i);
-      while (next + 1 < steps.size() && steps.get(next).verdict().equals("SUSPECT")) {
+      while (next + 1 < steps.size() && isDatedByNext(steps.get(next), steps.get(next + 1))) {
         next++;
       }
       Step outcome = steps.get(next);
@@ -207,6 +206,19 @@ public record Availability(
       }
     }
     return states;
+  }
+
+  /**
+   * A suspicion counts as what came of it, and both sides of a partition may have had it. So does
+   * the DEAD of a side that never heard the client, if the other side knows when it fell silent.
+   */
+  private static boolean isDatedByNext(Step step, Step next) {
+    return step.verdict().equals("SUSPECT")
+        || (step.verdict().equals("DEAD")
+            && step.sinceMillis() == 0
+            && next.verdict().equals("DEAD")
+            && next.sinceMillis() != 0
+            && next.sinceMillis() < step.atMillis());
   }
 
   /**

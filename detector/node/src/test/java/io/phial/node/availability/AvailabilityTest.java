@@ -101,6 +101,12 @@ class AvailabilityTest {
   }
 
   @Test
+  void shouldDateAnOutageByTheNodeThatHeardTheClientLast() {
+    assertThat(of(NONE, "0 ALIVE", "30 SUSPECT", "35 UNKNOWN>DEAD", "40 SUSPECT>DEAD 0 20"))
+        .isEqualTo(new Shares(20, 80, 0, 0, 1, 0.2));
+  }
+
+  @Test
   void shouldDateAnOutageFromBeforeANewOwnerListedTheClient() {
     assertThat(of(NONE, "0 ALIVE", "30 SUSPECT", "31 UNKNOWN>ALIVE", "40 DEAD 0 20", "60 ALIVE"))
         .isEqualTo(new Shares(60, 40, 0, 0, 1, 0.6));
