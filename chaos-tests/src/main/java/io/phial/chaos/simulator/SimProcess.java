@@ -373,7 +373,7 @@ final class SimProcess {
   }
 
   private void trackPartitions() {
-    int away = gossip.ids(PeerState.UNREACHABLE, PeerState.DEAD).size();
+    Set<String> away = gossip.away();
     eachOwner((owner, now) -> owner.shard().nodesAway(away));
     boolean isMinority = !gossip.majority();
     if (isMinority != isInMinority) {

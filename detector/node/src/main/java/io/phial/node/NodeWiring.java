@@ -67,6 +67,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -116,7 +117,7 @@ final class NodeWiring {
   private volatile int formatLevel;
   private volatile boolean isStopping;
   private volatile boolean isInMinority;
-  private volatile int nodesAway;
+  private volatile Set<String> nodesAway = Set.of();
   private volatile boolean isCatchingUp;
   private volatile @Nullable ArrivalCsvRecorder recorder;
   private volatile Supplier<List<String>> ingressProblems = List::of;
@@ -575,8 +576,8 @@ final class NodeWiring {
       isInMinority = isMinority;
       shards.command((shard, atNanos) -> shard.shard().blind().minority(isMinority, atNanos));
     }
-    int away = now.ids(PeerState.UNREACHABLE, PeerState.DEAD).size();
-    if (away != nodesAway) {
+    Set<String> away = now.away();
+    if (!away.equals(nodesAway)) {
       nodesAway = away;
       shards.command((shard, atNanos) -> shard.shard().nodesAway(away));
     }

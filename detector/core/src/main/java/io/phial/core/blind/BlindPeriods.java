@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,7 +95,7 @@ public final class BlindPeriods {
   private boolean isMassFailure;
   private boolean isImpaired;
   private boolean isInMinority;
-  private int nodesAway;
+  private Set<String> nodesAway = Set.of();
   private boolean isLoading;
   private boolean areRecordsOutdated;
   private boolean isCatchingUp;
@@ -273,18 +274,18 @@ public final class BlindPeriods {
     isInMinority = value;
   }
 
-  /** Sets how many nodes do not answer. Clients may be with them, or be waiting for them. */
-  public void nodesAway(int count) {
-    nodeLeftNanos = count > nodesAway ? tickNanos : nodeLeftNanos;
-    nodesAway = count;
+  /** Sets the nodes that do not answer. Clients may be with them, or be waiting for them. */
+  public void nodesAway(Set<String> away) {
+    nodeLeftNanos = nodesAway.containsAll(away) ? nodeLeftNanos : tickNanos;
+    nodesAway = away;
   }
 
-  public int nodesAway() {
+  public Set<String> nodesAway() {
     return nodesAway;
   }
 
   public boolean isNodeAway() {
-    return nodesAway > 0;
+    return !nodesAway.isEmpty();
   }
 
   /** Returns whether a node is away, and went away after this instant. */

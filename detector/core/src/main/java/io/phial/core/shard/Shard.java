@@ -177,13 +177,13 @@ public final class Shard {
     judge.checks().put(row, results, atNanos, Math.max(waitedNanos, blindNanos));
   }
 
-  /** Sets how many nodes do not answer. */
-  public void nodesAway(int count) {
-    if (count < blind().nodesAway()) {
+  /** Sets the incarnations of nodes that do not answer, by any unique names. */
+  public void nodesAway(Set<String> away) {
+    if (!away.containsAll(blind().nodesAway())) {
       // Both sides of a partition have called the same sites, and only one state of each will stay.
       checks().flushProbed();
     }
-    blind().nodesAway(count);
+    blind().nodesAway(away);
   }
 
   /** Returns the failed checks of the services. */

@@ -476,10 +476,10 @@ class CheckResultsTest {
 
   @Test
   void shouldWriteFailedProbesToTheHistoryWhenANodeReturns() {
-    f.n1.owner.shard().nodesAway(1);
+    f.n1.owner.shard().nodesAway(Set.of("n2"));
     probe(".x.x.");
     assertThat(f.listedChecks).isEmpty();
-    f.n1.owner.shard().nodesAway(0);
+    f.n1.owner.shard().nodesAway(Set.of());
 
     assertThat(f.listedChecks).flatMap(SavedChecks::unflushedMillis).hasSize(2);
     assertThat(failedChecks()).hasSize(2);

@@ -16,11 +16,13 @@ import io.phial.core.blind.SilentServiceCounts;
 import io.phial.core.record.ClientRecord;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
+import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** DEAD comes at a client's deadline plus its blind time, and long blind time is told. */
 class BlindPeriodsTest {
@@ -84,7 +86,7 @@ class BlindPeriodsTest {
   @Test
   void shouldAdmitThatAMissingClientMayBeWithANodeThatIsAway() {
     f.shard.onMissing("early", f.now);
-    f.shard.blind().nodesAway(1);
+    f.shard.blind().nodesAway(Set.of("n2"));
     f.shard.onMissing("late", f.now);
     assertThat(f.shard.mayBePartitioned(f.shard.rowOf("early"))).isFalse();
     assertThat(f.shard.mayBePartitioned(f.shard.rowOf("late"))).isTrue();
@@ -336,7 +338,7 @@ class BlindPeriodsTest {
   void shouldSayThatALostNodeMayHaveARunUnlessTheJobHasReportedSince() {
     int job = job(20, 10);
     f.pass(SECOND);
-    f.shard.blind().nodesAway(1);
+    f.shard.blind().nodesAway(Set.of("n2"));
     f.pass(31 * SECOND);
     assertThat(f.shard.verdict(job)).isEqualTo(DEAD);
     assertThat(f.shard.mayBePartitioned(job)).isTrue();
@@ -371,7 +373,7 @@ class BlindPeriodsTest {
   @CsvSource({"0, true", "2, false"})
   void shouldNotTakeAReportThatWaitedForATakeoverAsProofOfReach(int seconds, boolean isPartial) {
     int row = timeout(10);
-    f.shard.blind().nodesAway(1);
+    f.shard.blind().nodesAway(Set.of("n2"));
     f.shard.blind().onNodeLost(f.now);
     f.shard.blind().loading(true, false, f.now);
     f.pass(4 * SECOND);
@@ -386,7 +388,7 @@ class BlindPeriodsTest {
   void shouldNotTakeTheEndOfAnAnnouncedSilenceAsProofOfReach() {
     int row = timeout(10);
     f.shard.onQuiet(row, -1, f.now + 20 * SECOND, f.now);
-    f.shard.blind().nodesAway(1);
+    f.shard.blind().nodesAway(Set.of("n2"));
     f.shard.blind().loading(true, false, f.now);
     f.pass(4 * SECOND);
     f.shard.blind().loading(false, false, f.now);
@@ -394,13 +396,14 @@ class BlindPeriodsTest {
     assertThat(f.shard.mayBePartitioned(row)).isTrue();
   }
 
-  @Test
-  void shouldDoubtADeathAfterASecondNodeHasGone() {
-    f.shard.blind().nodesAway(1);
+  @ParameterizedTest
+  @ValueSource(strings = {"n2,n3", "n3"})
+  void shouldDoubtADeathAfterASecondNodeHasGone(String away) {
+    f.shard.blind().nodesAway(Set.of("n2"));
     f.pass(5 * SECOND);
     int row = timeout(10);
     f.pass(SECOND);
-    f.shard.blind().nodesAway(2);
+    f.shard.blind().nodesAway(Set.of(away.split(",")));
     f.pass(60 * SECOND);
     assertThat(f.shard.mayBePartitioned(row)).isTrue();
   }
@@ -408,10 +411,10 @@ class BlindPeriodsTest {
   @Test
   void shouldWaitForAClientThatMayHaveMovedToASilentNode() {
     int row = f.register(ShardFixture.tcp("a", false, 10 * SECOND));
-    f.shard.blind().nodesAway(1);
+    f.shard.blind().nodesAway(Set.of("n2"));
     f.shard.onClosed(row, f.now);
     f.pass(SECOND);
-    f.shard.blind().nodesAway(0);
+    f.shard.blind().nodesAway(Set.of());
     assertDeadIn(row, 3 + 5 - 1);
     assertThat(f.last().reason()).contains("moved by 5", BlindCause.NODE_LOST.text());
     assertThat(f.shard.mayBePartitioned(row)).isFalse();

@@ -90,6 +90,14 @@ public final class GossipLoop extends VerticleBase {
           .collect(Collectors.toSet());
     }
 
+    /** Names each incarnation that does not answer, so a node that leaves again has a new name. */
+    public Set<String> away() {
+      return members.stream()
+          .filter(it -> it.state() == PeerState.UNREACHABLE || it.state() == PeerState.DEAD)
+          .map(it -> it.node().id() + " " + it.incarnation())
+          .collect(Collectors.toSet());
+    }
+
     /** Returns a copy with only this node, for nodes that gossip but share no view store. */
     public Snapshot alone(String id) {
       List<PeerStatus> own = members.stream().filter(m -> m.node().id().equals(id)).toList();
