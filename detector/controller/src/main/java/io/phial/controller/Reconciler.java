@@ -501,7 +501,8 @@ final class Reconciler {
         .forEach(id -> unwantedSinceMillis.putIfAbsent(id, nowMillis));
     for (String id : List.copyOf(unwantedSinceMillis.keySet())) {
       Map<String, String> options = new TreeMap<>(stored.getOrDefault(id, Map.of()));
-      if (options.containsKey("fault") || options.containsKey("machine")) {
+      boolean isWarning = options.containsKey("fault") && !options.containsKey("critical");
+      if (isWarning || options.containsKey("machine")) {
         // Its pods now leave as planned, which must not make a warning critical.
         options.keySet().removeAll(Set.of("critical", "machine"));
         options.put("live", options.getOrDefault("min", "1"));

@@ -585,6 +585,19 @@ class ReconcilerTest implements PhialApi {
   }
 
   @Test
+  void shouldNotCallAWorkloadLiveThatIsDownWhenItsWatchEnds() throws IOException {
+    deployment(WATCH, 1);
+    pod("a", "phase: Running");
+    pass(130);
+    assertThat(web()).containsEntry("live", "0").containsEntry("critical", "true");
+    deployment("", 1);
+    pass(30);
+    assertThat(web()).containsEntry("live", "0").containsEntry("critical", "true");
+    pass(30);
+    assertThat(expected).isEmpty();
+  }
+
+  @Test
   void shouldHoldAWorkloadThatNeverHadItsPodsToItsWholeMinimum() throws IOException {
     deployment(WATCH, 8);
     pod("a", READY);
