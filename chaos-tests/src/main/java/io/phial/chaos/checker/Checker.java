@@ -543,7 +543,16 @@ public final class Checker {
         .or(
             () ->
                 AllowedLosses.hidesOnlyCopy(history, act.endMillis(), event.atMillis())
+                    .or(() -> partitionBeforeCopy(act, event))
                     .filter(it -> event.is(DEAD) && event.isPartial() && mustHold(act)));
+  }
+
+  /** Returns the partition between the judge of an event and the only disk that had a report. */
+  private Optional<Outage> partitionBeforeCopy(Act report, Event event) {
+    List<Event> effects = between(report.beginMillis(), report.endMillis() + 1, e -> true);
+    return AllowedLosses.hidesOnlyCopy(
+            history, report.endMillis(), event.atMillis(), NodeFault.Kind.PARTITION::equals)
+        .filter(it -> effects.stream().anyMatch(it::cutsOffJudgeOf) && !it.cutsOffJudgeOf(event));
   }
 
   /**

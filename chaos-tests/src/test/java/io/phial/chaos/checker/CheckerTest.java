@@ -310,6 +310,27 @@ class CheckerTest {
   }
 
   @Test
+  void shouldAllowAPartialDeathWhileTheOnlyCopyOfAGoodbyeIsBehindAPartition() {
+    leftWhileStoreAway(20).partition(0).partialBy(1, 25, "DEAD").event(31, "LEFT").breaks();
+    // The goodbye was copied, was on the judge's side, or never wins.
+    for (Client client :
+        List.of(
+            leftWhileStoreAway(2).partition(0).partialBy(1, 25, "DEAD").event(31, "LEFT"),
+            leftWhileStoreAway(20).partition(2).partialBy(1, 25, "DEAD").event(31, "LEFT"),
+            leftWhileStoreAway(20).partition(0).partialBy(0, 25, "DEAD").event(31, "LEFT"),
+            leftWhileStoreAway(20).partition(0).partialBy(1, 25, "DEAD"))) {
+      client.breaks(CONFIRMATIONS);
+    }
+  }
+
+  private static Client leftWhileStoreAway(int until) {
+    return running()
+        .fault(NodeFault.Kind.STORE_AWAY, 1, until)
+        .says(8, GOODBYE, 0, ACKNOWLEDGED)
+        .event(8, "LEFT");
+  }
+
+  @Test
   void shouldAllowBothOutcomesOfAnUnacknowledgedGoodbyeNearAFault() {
     for (Outcome outcome : List.of(SENT, UNANSWERED)) {
       nearFault(GOODBYE, 0, outcome).event(10, "LEFT").breaks();
@@ -527,8 +548,13 @@ class CheckerTest {
     }
 
     Client event(int at, String verdict, boolean isPartial, String reason) {
+      return event(0, at, verdict, isPartial, reason);
+    }
+
+    Client event(int node, int at, String verdict, boolean isPartial, String reason) {
       long millis = at * 1_000L;
-      Event event = new Event("n1/" + log.size(), id, verdict, isPartial, reason, millis, millis);
+      String key = Backend.name(node) + "/" + log.size();
+      Event event = new Event(key, id, verdict, isPartial, reason, millis, millis);
       log.add(event);
       history.add(event);
       return this;
@@ -540,6 +566,10 @@ class CheckerTest {
 
     Client partial(int at, String verdict) {
       return event(at, verdict, true, "silent");
+    }
+
+    Client partialBy(int node, int at, String verdict) {
+      return event(node, at, verdict, true, "silent");
     }
 
     Result check(String listed) {
