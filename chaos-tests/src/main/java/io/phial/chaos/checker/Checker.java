@@ -398,6 +398,7 @@ public final class Checker {
   private long crossingMillis(Act silence, Act back) {
     boolean wasDue =
         silence.action() == Action.GOODBYE
+            || (silence.action() == Action.FAILURE && underWayMillis(silence) > 0)
             || (back.endMillis() >= deadlines.earliestMillis(silence)
                 && back.endMillis() >= silence.beginMillis() + RECONNECT_MILLIS);
     return CROSSING_MILLIS

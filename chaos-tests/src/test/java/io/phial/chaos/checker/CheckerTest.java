@@ -80,6 +80,14 @@ class CheckerTest {
   }
 
   @Test
+  void shouldAllowAFaultToDelayAnUnansweredFailureBeyondTheNextStart() {
+    nearFault(FAILURE, 0, UNANSWERED).starts(11).failed(17).event(17, "ALIVE").breaks();
+    nearFault(FAILURE, 0, UNANSWERED).starts(11).failed(17).event(60, "ALIVE").breaks(ACCURACY);
+    nearFault(FAILURE, 0, UNANSWERED).starts(11).failed(32).event(32, "ALIVE").breaks(ACCURACY);
+    nearFault(FAILURE, 0, ACKNOWLEDGED).starts(11).failed(17).event(17, "ALIVE").breaks(ACCURACY);
+  }
+
+  @Test
   void shouldAllowTheReportOfACrashToCrossARunThatFailsAtOnce() {
     failingAtOnce().event(15, "DEAD").event(16, "ALIVE").failed(17).breaks();
     failingAtOnce()
