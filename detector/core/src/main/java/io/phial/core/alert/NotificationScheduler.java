@@ -145,6 +145,7 @@ public final class NotificationScheduler {
   /** By cause, the mass failures with deaths that the chat has not heard of. */
   private final Map<String, Burst> bursts = new HashMap<>();
 
+  private Set<String> doubted = Set.of();
   private long roundMillis;
   private long notBeforeMillis;
   private long acceptedAtMillis;
@@ -202,6 +203,7 @@ public final class NotificationScheduler {
     all.removeIf(
         notification ->
             isCutOff && !notification.alert().isOpen() && !notification.alert().isSelfReport());
+    all.removeIf(it -> !it.alert.isOpen() && doubted.contains(it.alert.key()));
     List<Notification> pending = withoutStale(all, nowMillis);
     boolean isProbe = hasFailed && pending.size() < all.size() && !pending.isEmpty();
     Predicate<Notification> waits =
@@ -296,6 +298,11 @@ public final class NotificationScheduler {
   /** Sets whether this node's facts may be outdated. It then reports only on itself. */
   public void catchingUp(boolean value) {
     isCatchingUp = value;
+  }
+
+  /** Sets the keys whose subjects may have failed again. Their earlier ends wait meanwhile. */
+  public void doubt(Set<String> keys) {
+    doubted = keys;
   }
 
   /** Sets whether this node reaches no majority, so that the others may have later news. */

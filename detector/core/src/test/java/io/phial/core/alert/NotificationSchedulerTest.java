@@ -97,6 +97,18 @@ class NotificationSchedulerTest {
   }
 
   @Test
+  void shouldAnnounceNoEndWhileItsSubjectMayHaveFailedAgain() {
+    open("a");
+    assertThat(pass(10)).containsExactly("OPENED a");
+    close("a");
+    scheduler.doubt(Set.of("a"));
+    assertThat(pass(100)).isEmpty();
+
+    scheduler.doubt(Set.of());
+    assertThat(pass(10)).containsExactly("CLOSED a");
+  }
+
+  @Test
   void shouldTellAReceiverSoonAfterALongAbsence() {
     isAway = true;
     open("a");

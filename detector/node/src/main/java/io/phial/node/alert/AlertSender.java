@@ -23,11 +23,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -244,8 +246,17 @@ public final class AlertSender {
       long toEpochMillis) {
     this.nowMillis = nowMillis;
     isSending = true;
+    // A group that a cut-off node found short may still be pending when the partition ends.
+    Set<String> doubted =
+        rows.stream()
+            .map(SavedAlert::alert)
+            .filter(it -> it.kind() == Alert.Kind.GROUP && it.openedAtMillis() == 0)
+            .filter(it -> it.basis() != Alert.Basis.CONFIRMED)
+            .map(Alert::key)
+            .collect(Collectors.toSet());
     for (AlertReceiver receiver : settings.receivers()) {
       NotificationScheduler scheduler = Objects.requireNonNull(schedulers.get(receiver.name()));
+      scheduler.doubt(doubted);
       List<Alert> own =
           rows.stream()
               .filter(row -> row.alert().openedAtMillis() != 0)
