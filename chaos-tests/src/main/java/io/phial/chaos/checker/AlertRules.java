@@ -407,9 +407,11 @@ final class AlertRules {
     NodeFault fault = outage.fault();
     return node.equals(Backend.name(fault.node())) != (fault.kind() == NodeFault.Kind.SHRINK)
         || fault.kind().isRestartOfAll()
-        // The node that is cut off misses the others, and may reach the receivers.
+        // The node that is cut off misses the others, and may reach the receivers. A notice of the
+        // list has the time of the end, whenever its alert opened.
         || (fault.kind() == NodeFault.Kind.PARTITION
-            && notice.atMillis() < outage.healedMillis() + CROSSING_MILLIS)
+            && (notice.reader() == Reader.LIST
+                || notice.atMillis() < outage.healedMillis() + CROSSING_MILLIS))
         || ((outage.is(NodeFault.Kind.CUT) || outage.is(NodeFault.Kind.PARTITION))
             && node.equals(Backend.name(fault.peer())));
   }

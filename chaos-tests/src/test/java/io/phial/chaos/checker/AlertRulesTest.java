@@ -100,6 +100,17 @@ class AlertRulesTest {
   }
 
   @Test
+  void shouldLetTheListKeepANodeThatWasMissedFromBehindARecentPartition() {
+    var lost = List.of(notice(Reader.LIST, 200, News.OPEN, Kind.PHIAL, "n2", ""));
+    Play recent = new Play().fault(NodeFault.Kind.PARTITION, 0, 150, 192);
+    recent.history.addAlertList(lost);
+    recent.breaks();
+    Play old = new Play().fault(NodeFault.Kind.PARTITION, 0, 10, 95);
+    old.history.addAlertList(lost);
+    old.breaks(RESOLUTION);
+  }
+
+  @Test
   void shouldFindADeathThatIsCalledResolved() {
     dead("c1").opens(30, Kind.CLIENT, "c1").closes(90, Kind.CLIENT, "c1").breaks(RESOLUTION);
   }
