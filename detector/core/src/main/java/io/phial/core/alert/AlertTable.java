@@ -439,7 +439,14 @@ public final class AlertTable {
     Incident same =
         Math.abs(movedMillis) <= CLOCK_NOISE_MILLIS ? incident.plus(-movedMillis) : incident;
     entry.wentDownAt(same.fromMillis());
-    if (entry.steadyAtMillis != 0 && entry.steadyAtMillis == row.steadyAtMillis) {
+    // An unconfirmed alert no longer watches its client, so later failed checks are no part of it.
+    boolean hasLaterFailures =
+        entry.kind == Kind.CLIENT
+            && entry.basis != Basis.CONFIRMED
+            && same.toMillis() > entry.steadyAtMillis;
+    if (entry.steadyAtMillis != 0
+        && entry.steadyAtMillis == row.steadyAtMillis
+        && !hasLaterFailures) {
       entry.incident = same;
     }
   }

@@ -178,6 +178,23 @@ class AlertTableTest {
   }
 
   @Test
+  void shouldAddNoLaterFailedChecksToAnUnconfirmedIncident() {
+    isCutOff = true;
+    fail("web");
+    isCutOff = false;
+    listed.put("web", Health.WELL);
+    pass(5);
+    var incident = new Incident(nowMillis - 10_000, nowMillis - 6_000, 4_000, 1, 0);
+    table.onMeasured(table.rows().get(0), incident);
+    listed.put("web", Health.UNSTEADY);
+    pass(10);
+    table.onMeasured(
+        table.rows().get(0), new Incident(incident.fromMillis(), nowMillis - 1_000, 8_000, 1, 0));
+
+    assertThat(table.rows().get(0).incident()).isEqualTo(incident);
+  }
+
+  @Test
   void shouldNotEndACrashLoopBeforeItsLastDowntime() {
     fail("web");
     listed.put("web", Health.RESTARTING);
