@@ -36,8 +36,8 @@ final class JobReportHandler extends ReportHandler {
     ClientSpec spec = run.spec();
     boolean isEnd = run.step() == Step.SUCCESS || run.step() == Step.FAILURE;
     ClientSpec known = registeredRow == Shard.NONE ? null : shard.spec(registeredRow);
-    if (known == null && mayBeKnown && (!isEnd || spec.intervalNanos() == 0)) {
-      // The record may have a failure that a start must not end, or the job's schedule.
+    if ((known == null || !known.isJob()) && mayBeKnown && (!isEnd || spec.intervalNanos() == 0)) {
+      // The job's record may have a result that a start must not undo, or its schedule.
       return Status.NOT_NOW;
     } else if (known != null && known.isJob() && isRepeat(run, known, registeredRow, nowNanos)) {
       // This run has started already or has just ended, so the report is a copy or was overtaken.

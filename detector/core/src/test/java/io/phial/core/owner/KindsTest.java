@@ -18,7 +18,10 @@ import static io.phial.core.report.Reply.Refused.IS_JOB;
 import static io.phial.core.report.Reply.Refused.IS_SERVICE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.core.placement.Slots;
+import io.phial.core.record.ClientRecord;
 import io.phial.core.report.Caller;
+import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Report.Run.Step;
@@ -26,8 +29,10 @@ import io.phial.core.report.Sender;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
 import io.phial.protocol.FailedCheck;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -161,6 +166,22 @@ class KindsTest {
     assertThat(f.verdict()).isEqualTo(DEAD);
     assertThat(f.n3.request(success())).containsExactly(APPLIED);
     assertThatTheJobMissesItsRun();
+  }
+
+  @Test
+  void shouldHoldTheStartOfAClientThatNeverCameWhileItsRecordMayBeMissing() {
+    f.everySecond(8, () -> f.n1.owner.expect(Set.of(ID), Map.of(), SECOND, f.now));
+    BitSet slot = new BitSet();
+    slot.set(Slots.slotOf(ID));
+    f.n1.owner.setSlots(slot, Owner.SlotState.INCOMPLETE, true, f.now);
+    List<Reply> replies = f.n3.request(run(job(udp(1)), Step.START));
+    assertThat(replies).isEmpty();
+    assertThat(f.jobs).isEmpty();
+
+    f.receive(new ClientRecord(job(udp(0)), "n2", ALIVE, f.n1.epochMillisAt(f.now), NOTHING));
+    f.pass(2_000);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdict()).isEqualTo(ALIVE);
   }
 
   @ParameterizedTest
