@@ -125,7 +125,9 @@ final class OwnerActions implements Owner.Actions {
     // Not the time of the batch, which may be before that of the report behind this verdict.
     long atEpochMillis = outputs.epochMillis();
     VerdictEvent event = VerdictEvent.of(change, atEpochMillis, incarnation);
-    if (!change.isRoutine()) {
+    // A node that is still away may have published a DEAD, which this run ends.
+    boolean isRoutine = change.isRoutine() && !outputs.store().replicatedStore().isCatchingUp();
+    if (!isRoutine) {
       TransitionLogger.log(event);
     }
     // The handovers of a dead node's clients would flood the history.
@@ -138,7 +140,7 @@ final class OwnerActions implements Owner.Actions {
       var last = new LastVerdict(atEpochMillis, change.to(), change.evidence(), change.reason());
       lastVerdicts.put(change.id(), last.after(lastVerdicts.of(change.id())));
     }
-    if (change.isRoutine()) {
+    if (isRoutine) {
       return null;
     }
     Objects.requireNonNull(published.get(change.to())).increment();

@@ -9,7 +9,10 @@ import io.phial.common.Nanos;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.ProlongedBlindness;
 import io.phial.core.placement.View;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Report;
 import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.Schedule;
 import io.phial.node.cluster.RecordingViewStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -17,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -92,6 +96,23 @@ class ShardLoopTest {
     node.adopt(view);
     node.pass(Duration.ofSeconds(10));
     assertThat(node.shards.takeBlindTimes()).noneMatch(it -> it.cause() == BlindCause.IMPAIRED);
+  }
+
+  @Test
+  void shouldPublishAnotherGoodRunOnlyWhileItMayLackADeath() {
+    assertThat(eventsOfTwoGoodRuns(false)).containsExactly("UNKNOWN ALIVE");
+    assertThat(eventsOfTwoGoodRuns(true)).containsExactly("UNKNOWN ALIVE", "ALIVE ALIVE");
+  }
+
+  private List<String> eventsOfTwoGoodRuns(boolean isCatchingUp) {
+    var node = new ShardsFixture("n1", new RecordingViewStore(), Map.of(), isCatchingUp);
+    node.adopt(view);
+    ClientSpec job = ClientSpec.of(id).withSchedule(new Schedule("@hourly", "", 0, 0, 0));
+    for (int i = 0; i < 2; i++) {
+      node.pass(Duration.ofSeconds(5));
+      node.report(new Report.Run(job, Caller.UNKNOWN, Report.Run.Step.SUCCESS, 0, new byte[0]));
+    }
+    return node.events(id);
   }
 
   @Test

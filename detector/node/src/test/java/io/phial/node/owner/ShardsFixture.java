@@ -76,13 +76,7 @@ public final class ShardsFixture {
 
   private final RecordingViewStore store;
   private final ReplicatedStoresFixture stores = new ReplicatedStoresFixture();
-  private final ClientStore clients =
-      new ClientStore(
-          stores.node("n1").start().replicatedStore,
-          Nanos.SECOND,
-          new RecordingViewStore(),
-          new RecordingViewStore(),
-          task -> {});
+  private final ClientStore clients;
   private final Takeover takeover;
   private final ArrayDeque<Runnable> reads = new ArrayDeque<>();
   private final SessionMasterSecret secret = SessionMasterSecret.of(new byte[16]);
@@ -95,8 +89,23 @@ public final class ShardsFixture {
   }
 
   ShardsFixture(String id, RecordingViewStore store, Map<String, String> settings) {
+    this(id, store, settings, false);
+  }
+
+  /** A node that waits for its seeds has not caught up. */
+  ShardsFixture(
+      String id, RecordingViewStore store, Map<String, String> settings, boolean awaitsSeeds) {
     this.id = id;
     this.store = store;
+    ReplicatedStoresFixture.Node process = stores.node("n1");
+    process.hasSeeds = awaitsSeeds;
+    clients =
+        new ClientStore(
+            process.start().replicatedStore,
+            Nanos.SECOND,
+            new RecordingViewStore(),
+            new RecordingViewStore(),
+            task -> {});
     Map<String, String> all = new HashMap<>(Map.of("node.id", id, "node.event-loops", "2"));
     all.putAll(settings);
     slotOwners = new SlotOwners(id);
