@@ -111,15 +111,17 @@ sealed interface Workload {
       return new Service(
           Name.of(kind, object, template, isAlias ? alias : ""),
           replicas,
-          Math.max(1, share(unavailable, replicas)),
+          Math.max(1, share(unavailable, replicas, isDaemon)),
           (isAlias || isPlain) && !agent.find("/env", "name", "PHIAL_AGENT_GROUP").has("/name"),
           object.condition("Progressing").text("/reason").equals("ProgressDeadlineExceeded"),
           Reconciler.line(object.condition("ReplicaFailure").text("/message")));
     }
 
-    private static int share(String text, int replicas) {
+    /** Kubernetes rounds a percentage up only for a DaemonSet. */
+    private static int share(String text, int replicas, boolean isDaemon) {
       if (text.matches("\\d{1,3}%")) {
-        return (int) Math.ceil(replicas / 100.0 * Integer.parseInt(text.replace("%", "")));
+        long hundredths = replicas * Long.parseLong(text.replace("%", ""));
+        return (int) ((hundredths + (isDaemon ? 99 : 0)) / 100);
       }
       return text.matches("\\d{1,9}") ? Integer.parseInt(text) : 0;
     }

@@ -65,6 +65,21 @@ class ReconcilerTest implements PhialApi {
     assertThat(writes).isEqualTo(before);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "Deployment, strategy, 3, 2",
+    "Deployment, strategy, 5, 4",
+    "Deployment, strategy, 28, 21",
+    "DaemonSet, updateStrategy, 5, 3",
+    "DaemonSet, updateStrategy, 28, 21"
+  })
+  void shouldRoundAPercentageAsKubernetesDoes(String kind, String field, int replicas, int min) {
+    String rest =
+        "spec: {replicas: %s, %s: {rollingUpdate: {maxUnavailable: 25%%}}}, status: {desiredNumberScheduled: %s}"
+            .formatted(replicas, field, replicas);
+    assertThat(replicas - Service.of(kind, object("web", "", rest)).spare()).isEqualTo(min);
+  }
+
   @Test
   void shouldForgetWhatWasScaledToZeroWhileItWasAwayButNothingOfOthers() throws IOException {
     deployment(WATCH, 1);
