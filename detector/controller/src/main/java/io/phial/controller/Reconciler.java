@@ -466,7 +466,7 @@ final class Reconciler {
     List<Pod> unwatched = new ArrayList<>();
     for (PhialApi.DeadPod dead : nodes.deadPods()) {
       String id = dead.id();
-      if (!PodIds.hasWorkload(id) || !stored.containsKey(id.substring(0, id.lastIndexOf('/')))) {
+      if (!PodIds.hasWorkload(id) || !isWatched(id.substring(0, id.lastIndexOf('/')))) {
         continue;
       }
       Optional<Pod> pod = podsOf(id, pods).findAny();
@@ -482,6 +482,13 @@ final class Reconciler {
     }
     services.onDead(reported, unwatched, nowMillis);
     forgetSome(deleted, nowMillis);
+  }
+
+  /** Sidecars beat under the plain id, even if only a workload with its kind in its id is left. */
+  private boolean isWatched(String group) {
+    return stored.containsKey(group)
+        || Stream.of(Workload.Kind.values())
+            .anyMatch(kind -> stored.containsKey(kind.addTo(group)));
   }
 
   /** An id may have a hash, after an underscore, in place of the end of its pod's name. */

@@ -23,6 +23,11 @@ sealed interface Workload {
     static Kind of(String word) {
       return Stream.of(values()).filter(kind -> kind.word.equals(word)).findAny().orElseThrow();
     }
+
+    /** See {@link Name#idWithKind}. */
+    String addTo(String id) {
+      return PodIds.withKind(id, word.toLowerCase(Locale.ROOT));
+    }
   }
 
   default Kind kind() {
@@ -70,7 +75,7 @@ sealed interface Workload {
 
     /** Returns its id for the case that a workload of another kind has the same name. */
     String idWithKind() {
-      return PodIds.withKind(id, kind.word.toLowerCase(Locale.ROOT));
+      return kind.addTo(id);
     }
   }
 

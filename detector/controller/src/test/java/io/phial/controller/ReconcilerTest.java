@@ -671,6 +671,23 @@ class ReconcilerTest implements PhialApi {
   }
 
   @Test
+  void shouldFollowTheSidecarsOfAWorkloadWhoseNamesakeHasGone() throws IOException {
+    deployment(WATCH, 1);
+    workloads.put(
+        "set", Service.of("StatefulSet", object("web", "annotations: {" + WATCH + "}", "")));
+    podWithSidecar("a", "StatefulSet", READY);
+    pass(2);
+    workloads.remove("web");
+    pass(60);
+    assertThat(expected).containsOnlyKeys("shop/web_statefulset");
+    dead.addAll(List.of("shop/web/a", "shop/web/gone"));
+    isSilent = false;
+    pass(20);
+    assertThat(expected.get("shop/web_statefulset")).containsKeys("fault", "critical");
+    assertThat(dead).containsExactly("shop/web/a");
+  }
+
+  @Test
   void shouldCountEvictionsAsRepeatedOutages() throws IOException {
     deployment(WATCH, 1);
     for (String name : List.of("a", "b", "c")) {

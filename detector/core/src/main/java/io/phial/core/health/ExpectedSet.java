@@ -3,7 +3,6 @@ package io.phial.core.health;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.PodIds;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 
@@ -41,13 +40,15 @@ public record ExpectedSet(
     }
     int last = id.lastIndexOf('/');
     String plain = PodIds.hasWorkload(id) ? id.substring(0, last) : "";
-    String kind = managed.contains(plain) ? PodIds.kindOf(plain, id.substring(last + 1)) : "";
+    String kind =
+        (plain.isEmpty() || managed.isEmpty()) ? "" : PodIds.kindOf(plain, id.substring(last + 1));
     if (!kind.isEmpty()) {
       String own = PodIds.withKind(plain, kind);
-      if (managed.contains(own)) {
-        Collections.replaceAll(found, plain, own);
-      } else if (clients.contains(own)) {
+      if (managed.contains(plain) && (managed.contains(own) || clients.contains(own))) {
         found.remove(plain);
+      }
+      if (managed.contains(own)) {
+        found.add(own);
       }
     }
     return found;

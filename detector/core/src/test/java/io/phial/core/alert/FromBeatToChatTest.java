@@ -264,6 +264,21 @@ class FromBeatToChatTest {
   }
 
   @Test
+  void shouldBlameASickPodOnItsWorkloadAfterTheNamesakeHasGone() {
+    String group = "shop/web_statefulset";
+    // This member stands in for the controller's count.
+    start(group + "/healthy", "shop/web/web-0");
+    minimums.put(group, 1);
+    managed.put(group, new HealthSurvey.Managed("c", "", 0, false, "", -1, List.of(), 120_000));
+    pass(30);
+    beating.remove("shop/web/web-0");
+    hanging.add("shop/web/web-0");
+    pass(300);
+    assertThat(news()).containsExactly("OPENED group:" + group);
+    assertThat(last().isWarning()).isTrue();
+  }
+
+  @Test
   void shouldNotMissMembersThatHaveLeftWhileOnlyAnAbsentControllerKnowsWhy() {
     manage("", "shop/web/a");
     start("controller");
