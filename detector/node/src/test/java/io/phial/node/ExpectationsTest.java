@@ -112,6 +112,19 @@ class ExpectationsTest {
   }
 
   @Test
+  void shouldKeepTheLastReadyPodOfAWorkloadWhoseNamesakeHasGone() throws Exception {
+    PhialNode node = start(Map.of());
+    send(node, "PUT", "/v1/clients/shop/web/web-1/beat?interval=1h");
+    send(node, "PUT", ALL + "/shop/web_statefulset?min=1&managed-by=c&live=1&ready=1");
+    String path = "/v1/ejections/shop/web/web-0?state=dead";
+    send(node, "PUT", path);
+    assertThat(call(node, "PUT", path).get().body()).contains("the last ready pod");
+
+    send(node, "PUT", ALL + "/shop/web_statefulset?min=1&managed-by=c&live=2&ready=2");
+    until("ejected", () -> call(node, "PUT", path).get().body().contains("\"grantMs\":8000"));
+  }
+
+  @Test
   void shouldForgetAllOfAPrefixExceptWhatTheSettingsExpect() throws Exception {
     PhialNode node = start(Map.of("expect.ids", "shop/db"));
     for (String id : List.of("shop/db", "shop/web", "shopping/web")) {

@@ -16,6 +16,7 @@ import io.phial.node.config.ControllerStatus;
 import io.phial.node.config.Expectation;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.query.ClusterQueries;
+import io.phial.protocol.PodIds;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
@@ -118,7 +119,11 @@ public final class EjectionService {
             .filter(row -> !row.health().equals(Health.UNCERTAIN.name()))
             .map(ClientJson::id)
             .collect(Collectors.toSet());
-    Expectation expected = expectations.groups().get(Expectation.groupOf(prefix));
+    String plain = Expectation.groupOf(prefix);
+    String kind = PodIds.kindOf(plain, request.id.substring(prefix.length()));
+    // A workload keeps its kind in its id after its namesake has gone.
+    String id = expectations.groups().containsKey(plain) ? plain : PodIds.withKind(plain, kind);
+    Expectation expected = expectations.groups().get(id);
     ControllerStatus management = expected == null ? null : expected.management();
     var group =
         new EjectionLimiter.Group(
