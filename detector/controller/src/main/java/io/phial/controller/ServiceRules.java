@@ -247,18 +247,21 @@ final class ServiceRules {
     options.put("machine", machine);
     options.put(
         "ready", first(readyForEjection(all, namesakes, cluster), hasSidecars ? "" + ready : ""));
-    options.put("unready", unreadyTags(services, cluster));
+    options.put("unready", unreadyTags(services, cluster, nowMillis));
     long waitMillis = replaceMillis(services.get(0), ready, min, wanted);
     options.put("replace-within", DurationText.exact((waitMillis / 1_000) * Nanos.SECOND));
     options.values().removeIf(String::isEmpty);
     return options;
   }
 
-  private static String unreadyTags(List<Service> services, KubernetesSnapshot cluster) {
+  private static String unreadyTags(
+      List<Service> services, KubernetesSnapshot cluster, long nowMillis) {
     String group = services.get(0).name().id();
     return services.stream()
         .flatMap(service -> cluster.podsOf(service).stream())
         .filter(pod -> pod.hasSidecar() && (!pod.isReady() || pod.isOver()))
+        // Evicted pods stay for days, and the nodes cannot match a list that is full.
+        .filter(pod -> !pod.isEvicted() || crash(List.of(pod), nowMillis).isPresent())
         .sorted(Comparator.comparing(Pod::isOver).thenComparing(Pod::name))
         .limit(PodIds.TAGS_MAX)
         .map(pod -> PodIds.tag(PodIds.name(group, pod.name())))

@@ -688,6 +688,17 @@ class ReconcilerTest implements PhialApi {
   }
 
   @Test
+  void shouldNotFillTheListOfUnreadyPodsWithThoseThatEndedLongAgo() throws IOException {
+    deployment(WATCH, 1);
+    podWithSidecar("a", "ReplicaSet", READY);
+    podWithSidecar("b", "ReplicaSet", unreadySinceNow() + ", phase: Failed, reason: Evicted");
+    pass(10);
+    assertThat(web()).containsEntry("unready", PodIds.tag("b"));
+    pass(60);
+    assertThat(web()).doesNotContainKey("unready");
+  }
+
+  @Test
   void shouldCountEvictionsAsRepeatedOutages() throws IOException {
     deployment(WATCH, 1);
     for (String name : List.of("a", "b", "c")) {
