@@ -302,17 +302,15 @@ public record HealthSurvey(
 
   /** Counts the members that are ready, and neither hang nor keep failing. */
   private static long reliable(Group group, Managed managed, ScanResult.Members failing) {
-    if (managed.ready >= 0 && failing.live() > PodIds.TAGS_MAX) {
-      // Those without a tag may be the unready ones.
+    if (managed.ready >= 0
+        && (failing.live() > PodIds.TAGS_MAX || managed.unready.size() >= PodIds.TAGS_MAX)) {
+      // Those that either list leaves out may be both failing and unready.
       return Math.min(group.live - failing.live(), managed.ready);
     }
     long readyButFailing =
         failing.live() - failing.liveTags().stream().filter(managed.unready::contains).count();
-    // A full list may leave out a member that is unready.
     long readyButHung =
-        managed.unready.size() < PodIds.TAGS_MAX
-            ? failing.hungTags().stream().filter(tag -> !managed.unready.contains(tag)).count()
-            : 0;
+        failing.hungTags().stream().filter(tag -> !managed.unready.contains(tag)).count();
     // A controller counts only ready members as live.
     return managed.ready < 0
         ? group.live - readyButFailing

@@ -445,6 +445,23 @@ class FromBeatToChatTest {
         .returns(isWarning, it -> it.impact().isWarning());
   }
 
+  /** A rollout has 100 unready pods. One of them is ejected, and the minimum is 150. */
+  @ParameterizedTest
+  @CsvSource({"150, true", "149, false"})
+  void shouldLackAnEjectedPodOnceWhenTooManyAreUnreadyToList(int ready, boolean isWarning) {
+    var failure = new ScanResult.Failure("shop/web/web-99", "", 0);
+    var members = ScanResult.Members.of(failure, Health.KEEPS_FAILING, true, false, null);
+    var found =
+        new ScanResult(List.of(), Map.of(), Map.of(), Map.of("shop/web", members), List.of());
+    List<String> unready =
+        IntStream.range(0, PodIds.TAGS_MAX).mapToObj(i -> PodIds.tag("web-" + i)).toList();
+    var status = new HealthSurvey.Managed("c", "", 0, false, "", ready, unready, 120_000);
+    var group = new HealthSurvey.Group("shop/web", "shop/web/", 150, 151, true, false, status);
+    assertThat(survey(found, List.of(group)).present(List.of()).conditions())
+        .singleElement()
+        .returns(isWarning, it -> it.impact().isWarning());
+  }
+
   @Test
   void shouldOnlyWarnOfReadyPodsWhoseSidecarsDoNotReport() {
     minimums.put("shop/web", 1);
