@@ -290,11 +290,19 @@ public record HealthSurvey(
     String members = inPlace == 1 ? "a member is failing" : inPlace + " members are failing";
     // Members that keep failing or restarting are live, but cannot make up a minimum.
     boolean isUnreliable = failing.live() > 0 && reliable(group, managed, failing) < group.min;
+    // A silent member may still be ready, while a live one is not.
+    boolean isHidden =
+        failing.silent() > 0
+            && group.live >= group.min
+            && reliable(group, managed, failing) < group.min;
     long pendingMillis = managed.fault.isEmpty() ? CAUSE_MILLIS : LOST_MILLIS;
     if (!managed.isCritical && (isShort || isUnreliable)) {
       pendingMillis = pendingMillis(group, outageMillis(failing));
+    } else if (!managed.isCritical && isHidden) {
+      // Its pod may be gone, and the controller about to retire it.
+      pendingMillis = pendingMillis(group, CAUSE_MILLIS);
     }
-    boolean isWarning = !managed.isCritical && !isShort && !isUnreliable;
+    boolean isWarning = !managed.isCritical && !isShort && !isUnreliable && !isHidden;
     return condition(
             group, managed.fault.isEmpty() ? members : managed.fault, failing, pendingMillis)
         .with(new Impact(isWarning, hung(group, failing), "", false));

@@ -424,6 +424,22 @@ class FromBeatToChatTest {
         .returns(isWarning, it -> it.impact().isWarning());
   }
 
+  /** Of three pods, web-0 is ready but silent, and one is unready. The minimum is two. */
+  @ParameterizedTest
+  @CsvSource({"web-0, true", "web-1, false"})
+  void shouldLackASilentPodThatIsStillReady(String unready, boolean isWarning) {
+    manage("", "shop/web/web-0", "shop/web/web-1", "shop/web/web-2");
+    minimums.put("shop/web", 2);
+    pass(30);
+    beating.remove("shop/web/web-0");
+    managed.put(
+        "shop/web",
+        new HealthSurvey.Managed(
+            "c", "not ready", 1, false, "", 2, List.of(PodIds.tag(unready)), 120_000));
+    pass(300);
+    assertThat(last().isWarning()).isEqualTo(isWarning);
+  }
+
   /** Of 400 pods, 90 keep failing and are ejected. The minimum is 300. */
   @ParameterizedTest
   @CsvSource({"310, true", "299, false"})
