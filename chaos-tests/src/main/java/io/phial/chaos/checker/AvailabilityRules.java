@@ -114,16 +114,25 @@ final class AvailabilityRules {
         .reduce(event.atMillis(), (earlier, later) -> later);
   }
 
+  /** The row of a fresh DEAD may still be on its way, and it changes the past. */
+  private long settledUntilMillis(String subject) {
+    return idsOf(subject)
+        .flatMap(id -> history.events(id).stream())
+        .filter(event -> event.is("DEAD") && event.atMillis() > endMillis)
+        .mapToLong(this::sinceMillis)
+        .reduce(endMillis, Math::min);
+  }
+
   private Shares ask(String subject, Period period) throws IOException, InterruptedException {
     int node = nodes.get(questions++ % nodes.size());
     return reported.measure(node, subject, period.fromMillis(), period.untilMillis());
   }
 
   private void check(String subject, GroundTruth truth) throws IOException, InterruptedException {
-    if (truth.firstMillis() >= endMillis || !isDatedRight(subject)) {
+    Period lifetime = new Period(truth.firstMillis(), settledUntilMillis(subject));
+    if (lifetime.fromMillis() >= lifetime.untilMillis() || !isDatedRight(subject)) {
       return;
     }
-    Period lifetime = new Period(truth.firstMillis(), endMillis);
     for (Period outage : truth.periods(lifetime, State.DOWN)) {
       Shares shown = ask(subject, outage);
       history.countMeasured();
@@ -138,13 +147,14 @@ final class AvailabilityRules {
       long untilMillis =
           i + 1 < troubles.size()
               ? (troubles.get(i).untilMillis() + troubles.get(i + 1).fromMillis()) / 2
-              : endMillis;
+              : lifetime.untilMillis();
       checkAround(subject, truth, new Period(fromMillis, untilMillis));
       fromMillis = untilMillis;
     }
-    Shares first = reported.measure(nodes.get(0), subject, lifetime.fromMillis(), endMillis);
+    Shares first =
+        reported.measure(nodes.get(0), subject, lifetime.fromMillis(), lifetime.untilMillis());
     for (int node : nodes.subList(1, nodes.size())) {
-      Shares other = reported.measure(node, subject, lifetime.fromMillis(), endMillis);
+      Shares other = reported.measure(node, subject, lifetime.fromMillis(), lifetime.untilMillis());
       if (Math.abs(first.down() - other.down()) + Math.abs(first.up() - other.up())
           > NOISE_MILLIS) {
         String both = first + ", but " + Backend.name(node) + " " + other;

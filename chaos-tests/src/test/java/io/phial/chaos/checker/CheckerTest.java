@@ -479,6 +479,30 @@ class CheckerTest {
     return new Client().says(10, EXPECT, 3, ACKNOWLEDGED);
   }
 
+  @Test
+  void shouldMeasureAnOutageOnlyOnceItsRowHasHadTimeToArrive() {
+    assertThat(brokenIfAlwaysShownUp(running().does(92, HANG).event(99, "DEAD"))).isEmpty();
+    assertThat(brokenIfAlwaysShownUp(running().does(87, HANG).event(94, "DEAD")))
+        .containsExactly(Rule.LENGTH);
+  }
+
+  private static List<Rule> brokenIfAlwaysShownUp(Client client) {
+    var numbers =
+        new ReportedAvailability() {
+          @Override
+          public Shares measure(int node, String subject, long fromMillis, long untilMillis) {
+            return new Shares(untilMillis - fromMillis, 0, 0, 0, 0);
+          }
+
+          @Override
+          public List<Incident> closedAlerts(int node) {
+            return List.of();
+          }
+        };
+    client.history.add(new History.Snapshot(0, 100_000, Map.of(ID, "DEAD"), client.log));
+    return Checker.check(client.history, numbers).findings().stream().map(Finding::rule).toList();
+  }
+
   private static Client running() {
     return new Client().starts(0).event(0, "ALIVE");
   }
