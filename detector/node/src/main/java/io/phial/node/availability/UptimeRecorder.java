@@ -91,6 +91,7 @@ public final class UptimeRecorder {
   /** When each blind time began that the last proof names. */
   private Map<BlindCause, Long> ongoingSinceNanos = Map.of();
 
+  private volatile boolean isRestart;
   private boolean isRunning;
   private boolean isProofDue;
   private long sinceMillis;
@@ -120,6 +121,7 @@ public final class UptimeRecorder {
   public void onPrevious(List<Row> latest, long seenAtMillis) {
     Row last =
         latest.stream().filter(row -> PROOFS.contains(row.text().state())).findFirst().orElse(null);
+    isRestart = last != null;
     Long since = last == null ? null : sinceMillis(last);
     if (last != null && since != null && Set.of(STARTED, RUNNING).contains(last.text().state())) {
       String reason = "it did not shut down; this is when it last wrote to its disk";
@@ -247,9 +249,12 @@ public final class UptimeRecorder {
     }
   }
 
-  /** Every node is blind for a moment when it starts. */
+  /**
+   * Every node is blind for a moment when it starts. That matters only after a restart, when the
+   * verdicts from before would count for that time.
+   */
   private boolean needsRow(Blind one) {
-    return isLong(one) && millisOf(one.untilNanos) - sinceMillis >= BLIND_MILLIS_MIN;
+    return isLong(one) && (isRestart || millisOf(one.untilNanos) - sinceMillis >= BLIND_MILLIS_MIN);
   }
 
   private static boolean isLong(Blind one) {

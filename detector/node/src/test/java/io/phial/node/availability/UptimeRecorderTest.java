@@ -11,6 +11,7 @@ import io.phial.node.replication.ReplicatedStoresFixture;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -40,5 +41,36 @@ class UptimeRecorderTest {
         .containsExactly(
             new UnknownPeriods.Gap(
                 startMillis, startMillis + blindSeconds * 1_000, UnknownPeriods.Cause.BLIND));
+  }
+
+  @Test
+  void shouldKeepALongBlindTimeThatEndsSoonAfterARestart() {
+    var stores = new ReplicatedStoresFixture();
+    ReplicatedStore store = stores.node("n1").start().replicatedStore;
+    List<Row> rows = new ArrayList<>();
+    store.listen(rows::addAll);
+    var previous = new UptimeRecorder(store, "n1", List::of);
+    previous.start();
+    previous.stop();
+    stores.pass(10_000);
+    long startNanos = store.loop().nowNanos();
+    long startMillis = store.epochMillis();
+    Supplier<List<Blind>> shards =
+        () ->
+            store.loop().nowNanos() - startNanos > 2 * SECOND
+                ? List.of()
+                : List.of(
+                    new Blind(
+                        BlindCause.IMPAIRED, startNanos - 4 * SECOND, store.loop().nowNanos()));
+    var recorder = new UptimeRecorder(store, "n1", shards);
+    recorder.onPrevious(List.of(rows.get(rows.size() - 1)), 0);
+    recorder.start();
+    stores.pass(10_000);
+    recorder.stop();
+    stores.pass(500);
+
+    assertThat(new UnknownPeriods(rows, startMillis, startMillis + 10_000, 0).gaps())
+        .containsExactly(
+            new UnknownPeriods.Gap(startMillis, startMillis + 2_000, UnknownPeriods.Cause.BLIND));
   }
 }
