@@ -67,6 +67,11 @@ record SimShardOutputs(SimProcess process) implements Shards.Outputs {
   }
 
   @Override
+  public long expectedAgoNanos(String id) {
+    return process.expectations.table.expectedAgoNanos(id);
+  }
+
+  @Override
   public long epochMillis() {
     return process.epochMillis();
   }

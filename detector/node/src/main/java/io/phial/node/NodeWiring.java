@@ -639,6 +639,11 @@ final class NodeWiring {
     }
 
     @Override
+    public long expectedAgoNanos(String id) {
+      return expectations.expectedAgoNanos(id);
+    }
+
+    @Override
     public SessionMasterSecret secret() {
       return secrets.get();
     }

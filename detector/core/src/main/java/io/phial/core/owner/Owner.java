@@ -128,8 +128,13 @@ public final class Owner {
     /** Returns the logical clock, in microseconds, that belongs to an instant. */
     long clockAt(long nowNanos);
 
-    /** Returns for how long nodes have been running since a client was first expected. */
+    /** Returns for how long this node has been running since a client was first expected. */
     default long expectedForNanos(String id) {
+      return 0;
+    }
+
+    /** As {@link #expectedForNanos}, with the time in which this node was down. */
+    default long expectedAgoNanos(String id) {
       return 0;
     }
 
@@ -265,6 +270,9 @@ public final class Owner {
 
   /** Since when each client is expected. That may be before this process began. */
   private final Map<String, Long> expectedSinceNanos = new HashMap<>();
+
+  /** Likewise, with the time in which this node was down. That time counts only for alerts. */
+  private final Map<String, Long> awaitedSinceNanos = new HashMap<>();
 
   private Map<String, Schedule> scheduled = Map.of();
   private boolean hasView;
@@ -620,10 +628,11 @@ public final class Owner {
     shard.keepRegistered(ids);
     missingSinceNanos.keySet().retainAll(ids);
     expectedSinceNanos.keySet().retainAll(ids);
-    ids.forEach(
-        id ->
-            expectedSinceNanos.computeIfAbsent(
-                id, first -> nowNanos - actions.expectedForNanos(id)));
+    awaitedSinceNanos.keySet().retainAll(ids);
+    for (String id : ids) {
+      expectedSinceNanos.computeIfAbsent(id, first -> nowNanos - actions.expectedForNanos(id));
+      awaitedSinceNanos.computeIfAbsent(id, first -> nowNanos - actions.expectedAgoNanos(id));
+    }
     shard.schedules(schedules);
     for (String id : scheduled.keySet()) {
       int row = schedules.containsKey(id) ? Shard.NONE : shard.rowOf(id);
@@ -641,6 +650,7 @@ public final class Owner {
       } else if (isMissing(id, waitNanos, nowNanos)) {
         // If a quota refuses the id, the wait starts again.
         missingSinceNanos.remove(id);
+        awaitedSinceNanos.put(id, nowNanos);
         long clock =
             clockAt(Objects.requireNonNull(expectedSinceNanos.put(id, nowNanos)), nowNanos);
         actions.withinQuotas(
@@ -656,9 +666,9 @@ public final class Owner {
       }
     }
 
-    Map<String, Long> awaitedSinceNanos = new HashMap<>(expectedSinceNanos);
-    awaitedSinceNanos.keySet().retainAll(missingSinceNanos.keySet());
-    shard.blind().onWaits(awaitedSinceNanos, waitNanos, nowNanos);
+    Map<String, Long> waits = new HashMap<>(awaitedSinceNanos);
+    waits.keySet().retainAll(missingSinceNanos.keySet());
+    shard.blind().onWaits(waits, waitNanos, nowNanos);
     saveChanges(nowNanos);
   }
 

@@ -125,6 +125,8 @@ final class ClusterFixture {
   /** For how long each client was expected before any node heard so. */
   long expectedForNanos;
 
+  long downSinceExpectedNanos;
+
   /** How far the wall clocks have jumped. */
   long stepMillis;
 
@@ -626,6 +628,11 @@ final class ClusterFixture {
     @Override
     public long expectedForNanos(String client) {
       return expectedForNanos;
+    }
+
+    @Override
+    public long expectedAgoNanos(String client) {
+      return expectedForNanos + downSinceExpectedNanos;
     }
 
     @Override

@@ -63,6 +63,21 @@ class ExpectedClientsTest {
   }
 
   @Test
+  void shouldNameAnOverdueClientButWaitForItWhenItsOwnerWasDownMeanwhile() {
+    f.downSinceExpectedNanos = 60 * SECOND;
+    Shard shard = f.n1.owner.shard();
+    expectFor(4, f.n1);
+    assertThat(f.verdicts()).isEmpty();
+    assertThat(shard.blindness(f.now))
+        .flatMap(ProlongedBlindness::overdue)
+        .map(ProlongedBlindness.Overdue::id)
+        .containsExactly(ID);
+    expectFor(4, f.n1);
+    assertThat(f.verdicts()).containsExactly(DEAD);
+    assertThat(shard.blindness(f.now)).isEmpty();
+  }
+
+  @Test
   void shouldKeepTheVerdictAndItsReasonAcrossATakeover() {
     expectFor(8, f.n1, f.n2);
     f.kill(f.n1);

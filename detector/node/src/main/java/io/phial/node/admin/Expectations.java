@@ -464,11 +464,22 @@ public final class Expectations {
     return own.size();
   }
 
-  /** Returns for how long nodes have been running since an id's expectation was written, or 0. */
+  /**
+   * Returns for how long this node has been running since an id's expectation was written, or 0.
+   */
   public long expectedForNanos(String id) {
     Row fact = replicatedStore.present(isFromSettings(id) ? DECLARED : EXPECTATION, id);
     return fact == null
         ? 0
         : Math.max(0, replicatedStore.runningMillis() - fact.bornMillis()) * MILLI;
+  }
+
+  /**
+   * Returns how long ago an id's expectation was written, or 0. The logical clock may jump ahead,
+   * so no verdict may rest on this.
+   */
+  public long expectedAgoNanos(String id) {
+    Row fact = replicatedStore.present(isFromSettings(id) ? DECLARED : EXPECTATION, id);
+    return fact == null ? 0 : Math.max(0, replicatedStore.clock() - fact.clock()) * 1_000;
   }
 }

@@ -197,6 +197,11 @@ final class OwnerActions implements Owner.Actions {
   }
 
   @Override
+  public long expectedAgoNanos(String id) {
+    return outputs.expectedAgoNanos(id);
+  }
+
+  @Override
   public void saveJob(ClientRecord record, List<JobReport> reports, long durableReport) {
     charge(record.spec());
     confirm(

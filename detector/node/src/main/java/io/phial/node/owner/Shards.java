@@ -75,6 +75,11 @@ public final class Shards {
       return 0;
     }
 
+    /** See {@link Owner.Actions#expectedAgoNanos}. */
+    default long expectedAgoNanos(String id) {
+      return 0;
+    }
+
     /** Reads the time of day in Unix milliseconds. */
     long epochMillis();
 
