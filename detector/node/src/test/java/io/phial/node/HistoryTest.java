@@ -141,13 +141,15 @@ class HistoryTest {
     long restartMillis = System.currentTimeMillis();
     PhialNode node = start(copy);
 
-    JsonNode answer = whole(node, "/v1/availability?subject=backup&from=" + aliveMillis);
+    String path = "/v1/availability?subject=backup&from=" + aliveMillis;
+    // Both processes may have been blind so far, because they were starting.
+    until("some time that counts", () -> whole(node, path).get("upMs").asLong() > 0);
+    JsonNode answer = whole(node, path);
 
     assertThat(answer.at("/gaps/0/cause").asText()).isEqualTo("DOWN");
     assertThat(answer.at("/gaps/0/from").asLong()).isBetween(aliveMillis, crashMillis);
     assertThat(answer.at("/gaps/0/to").asLong()).isGreaterThanOrEqualTo(restartMillis);
     assertThat(answer.get("unknownMs").asLong()).isGreaterThan(restartMillis - crashMillis);
-    assertThat(answer.get("upMs").asLong()).isPositive();
     assertThat(phial(node, "history --kind phial")).containsPattern("n1 +crashed");
     assertThat(phial(node, "history backup --availability"))
         .contains("100.000%", "no node was running");
