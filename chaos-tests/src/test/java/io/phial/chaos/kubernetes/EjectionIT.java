@@ -333,6 +333,11 @@ class EjectionIT {
       await("the ejection", () -> !ready("web").contains(pod));
       assertThat(ready("web")).hasSize(2);
       print(title + ", with ejection", web, pod, webMillis);
+      // On busy cores, healthy pods miss a timeout too. This tells whether the sick one came back.
+      String since = "jsonpath={.status.conditions[?(@.type=='Ready')].lastTransitionTime}";
+      Instant unready = Instant.parse(cluster.kubectl("-n shop get pod " + pod + " -o", since));
+      System.out.println(
+          title + ": unready for good after " + (unready.toEpochMilli() - webMillis) + " ms");
       print(title + ", default probe", plain, other, plainMillis);
       heal();
       long healedMillis = System.currentTimeMillis();
