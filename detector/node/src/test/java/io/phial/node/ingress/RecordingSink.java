@@ -53,6 +53,7 @@ public final class RecordingSink implements ReportSink {
   public volatile boolean forgetful;
   public volatile int unroutableSession;
   public volatile long registerNanos;
+  public volatile int registeredBeforeLastDatagram = -1;
 
   /** Runs on the event loop during each plain beat of a connection. */
   public volatile Runnable onBeat = () -> {};
@@ -256,6 +257,7 @@ public final class RecordingSink implements ReportSink {
 
       @Override
       public void beat(int session, long ticket, int sequence) {
+        registeredBeforeLastDatagram = specs.size();
         beats.incrementAndGet();
       }
 

@@ -391,7 +391,7 @@ class UdpIngressTest {
     while (BeatCodec.session(receive()) != SESSION) {
       // Skip welcome messages.
     }
-    assertThat(sink.specs.size()).isLessThan(hellos / 2);
+    assertThat(sink.registeredBeforeLastDatagram).isBetween(0, hellos / 2);
   }
 
   @ParameterizedTest
