@@ -109,6 +109,12 @@ public final class ViewCoordinator extends VerticleBase {
   private @Nullable View stored;
   private boolean outdated;
   private long outdatedSinceNanos;
+
+  /**
+   * False once this process has begun to hand over its slots, or has seen a view without itself.
+   */
+  private boolean mayReclaimSlots = true;
+
   private @Nullable Promise<Void> drained;
   private int drainShare;
   private long drainSinceNanos;
@@ -270,6 +276,7 @@ public final class ViewCoordinator extends VerticleBase {
   /** Starts draining on the coordinator's event loop, and completes the promise there. */
   public void drain(Promise<Void> end) {
     drained = end;
+    mayReclaimSlots = false;
     drainSinceNanos = clock.getAsLong();
     drainShare = (owned() + DRAIN_STEPS - 1) / DRAIN_STEPS;
     drainStep();
@@ -369,6 +376,7 @@ public final class ViewCoordinator extends VerticleBase {
     if (newer || (next.epoch() == Objects.requireNonNull(previous).epoch() && isNewsAgain(next))) {
       noteLeaving(stored, next);
       stored = next;
+      mayReclaimSlots &= next.contains(slotOwners.selfId());
       slotOwners.adopt(next);
       LOG.info(
           "view epoch={} nodes={}", next.epoch(), next.nodes().stream().map(NodeInfo::id).toList());
@@ -550,6 +558,10 @@ public final class ViewCoordinator extends VerticleBase {
         }
         case DEAD, LEFT -> {}
       }
+    }
+    if (mayReclaimSlots && current != null && wanted.size() > 1 && owned() == 0) {
+      // It has drained and restarted within one view. Only a node that joins is given slots.
+      wanted.remove(slotOwners.selfId());
     }
     if (!waiting) {
       unheardSinceNanos = now;

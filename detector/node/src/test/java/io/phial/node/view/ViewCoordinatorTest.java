@@ -252,6 +252,27 @@ class ViewCoordinatorTest {
   }
 
   @Test
+  void shouldTakeBackTheSlotsThatItHandedOverBeforeARestart() {
+    View whole = ShardsFixture.view("n1", "n2");
+    store.view = whole;
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
+    ViewCoordinator stopping = viewCoordinator("n1");
+    pass(stopping);
+    stopping.drain(Promise.promise());
+    for (int i = 0; i < 10; i++) {
+      pass(stopping);
+    }
+    assertThat(nodes()).containsExactly("n1", "n2");
+    assertThat(store.view.owners()).containsOnly((short) 1);
+
+    ViewCoordinator restarted = viewCoordinator("n1");
+    pass(restarted);
+    pass(restarted);
+
+    assertThat(store.view.owners()).isEqualTo(whole.owners());
+  }
+
+  @Test
   void shouldEndItsDrainWhenTheViewStoreHangs() {
     store.view = ShardsFixture.view("n1", "n2");
     gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
