@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * then shrinks to one batch, and grows with each acknowledgement (slow start, RFC 5681, section
  * 3.1). A new route therefore loses nothing, and a slow peer gets less traffic.
  *
+ * Each direction has its own connection, which only its sender can replace. A repeated batch may
+ * mean that our acknowledgements are stuck, so it makes us send a tick, which then stalls too.
+ *
  * A packet counts only if it names the present incarnation of both ends, so a recording is useless
  * after a restart. Both ends measure the offset of their clocks as NTP does (RFC 5905, section 8),
  * which gives each report an age without any agreement on the time of day.
@@ -84,6 +87,7 @@ final class PeerStream {
   private long watermarkNanos;
   private long epoch;
   private boolean isActive;
+  private boolean hasSeenRepeat;
   private long reportedNanos;
   private long batchNanos;
 
@@ -166,6 +170,7 @@ final class PeerStream {
     closedNanos.add(nowNanos);
     queuedBytes += bytes(batch);
     batchNanos = nowNanos;
+    hasSeenRepeat = false;
     open.clear();
   }
 
@@ -186,7 +191,7 @@ final class PeerStream {
     // (compare RFC 896).
     if (open.position() > 0
         ? isTickDue || !isLate(nowNanos)
-        : isTickDue && isActive && !isCongested()) {
+        : isTickDue && (isActive || hasSeenRepeat) && !isCongested()) {
       isActive &= nowNanos - reportedNanos < ACTIVE_NANOS;
       closeBatch(nowNanos);
     }
@@ -319,6 +324,7 @@ final class PeerStream {
   private void onBatch(StreamPacket packet, long nowNanos) {
     Batch batch = packet.batch();
     isAckDue |= batch != null;
+    hasSeenRepeat |= batch != null && batch.number() <= received;
     if (batch == null || batch.number() != received + 1) {
       return;
     }

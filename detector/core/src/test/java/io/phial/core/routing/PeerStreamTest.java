@@ -41,6 +41,7 @@ class PeerStreamTest {
     final PeerStream stream;
     final List<Delivery> received = new ArrayList<>();
     @Nullable String relay;
+    boolean isConnectionStuck;
     int restarts;
     boolean hasLostReports;
     long epoch = 1;
@@ -68,7 +69,7 @@ class PeerStreamTest {
     public void transmit(String node, StreamPacket packet) {
       recorded.add(packet);
       boolean isDirect = node.equals(packet.to());
-      if ((isCut && isDirect) || random.nextDouble() < lossRate) {
+      if (((isCut || isConnectionStuck) && isDirect) || random.nextDouble() < lossRate) {
         return;
       }
       do {
@@ -82,6 +83,7 @@ class PeerStreamTest {
 
     @Override
     public @Nullable String onStalled(String peer) {
+      isConnectionStuck = false;
       return relay;
     }
 
@@ -212,6 +214,21 @@ class PeerStreamTest {
     pass(6_000);
     assertThat(a.stream.relay()).isNull();
     assertThat(b.stream.relay()).isNull();
+  }
+
+  @Test
+  void shouldReplaceAStuckConnectionThatCarriesOnlyAcknowledgements() {
+    a.relay = "c";
+    a.offer(0);
+    pass(100);
+    b.isConnectionStuck = true;
+    pass(3_000);
+    assertThat(a.stream.isLate(a.now())).isFalse();
+    pass(6_000);
+    assertThat(a.stream.relay()).isNull();
+    pass(3_000);
+    assertThat(a.stream.isIdle()).isTrue();
+    assertThat(b.stream.isIdle()).isTrue();
   }
 
   @Test
