@@ -379,8 +379,12 @@ public final class CheckTable {
     keep(clients.id(row), entry);
   }
 
-  /** Drops a service's checks, including those that are not saved yet. */
+  /** Drops a service's checks. A probed one's are flushed first, as another state may lack them. */
   public void remove(int row) {
+    Entry entry = entry(row);
+    if (entry != null && clients.isProbed(row)) {
+      flush(clients.id(row), entry);
+    }
     if (!byId.isEmpty()) {
       drop(clients.id(row));
       unsaved.remove(clients.id(row));

@@ -1029,6 +1029,8 @@ public final class Owner {
 
   /** Saves the timings of lost slots, and drops their clients without an event. */
   void release(BitSet lost, long nowNanos) {
+    // This comes before the last save, so that the next owner does not list them again.
+    shard.checks().flushProbed();
     shard.checks().takeUnsaved(changed);
     saveChanges(nowNanos);
     // What is left waits behind the fence. The next owner may have heard more meanwhile.

@@ -17,6 +17,7 @@ import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.ProlongedBlindness;
 import io.phial.core.health.Health;
 import io.phial.core.health.HealthEvaluator;
+import io.phial.core.placement.Slots;
 import io.phial.core.record.ClientRecord;
 import io.phial.core.record.ClientRecordCodec;
 import io.phial.core.record.SavedChecks;
@@ -30,6 +31,7 @@ import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.CheckResults;
 import io.phial.protocol.ProbeResult;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -472,6 +474,27 @@ class CheckResultsTest {
     f.n3.request(new Report.Failure(new Sender.Named(ID), "502"));
 
     assertThat(unknownMillisBeforeDeath()).isBetween(1_900L, 2_100L);
+  }
+
+  @Test
+  void shouldWriteFailedProbesToTheHistoryBeforeTheirStateIsReplaced() {
+    probe(".x.x.");
+    var shard = f.n1.owner.shard();
+    shard.drop(shard.rowOf(ID));
+
+    assertThat(f.listedChecks).flatMap(SavedChecks::unflushedMillis).hasSize(2);
+  }
+
+  @Test
+  void shouldWriteFailedProbesToTheHistoryOnceWhenTheirSlotMoves() {
+    probe(".x.x.");
+    var lost = new BitSet();
+    lost.set(Slots.slotOf(ID));
+    f.n1.owner.release(lost, f.now);
+    f.pass(1_000);
+
+    assertThat(f.listedChecks).flatMap(SavedChecks::unflushedMillis).hasSize(2);
+    assertThat(failedChecks()).hasSize(2);
   }
 
   @Test
