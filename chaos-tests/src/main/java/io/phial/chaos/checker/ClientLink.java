@@ -2,6 +2,7 @@ package io.phial.chaos.checker;
 
 import io.phial.protocol.CheckResults;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,6 +75,9 @@ public interface ClientLink {
 
   /** Sends the results of checks over TCP, if the client is connected. Nothing confirms them. */
   default void tell(CheckResults results) {}
+
+  /** Sets the nodes whose datagrams are lost. A late one may answer a message to another node. */
+  default void ignore(IntPredicate nodes) {}
 
   /** Closes the socket without a goodbye, as a crash does. */
   void close();

@@ -12,6 +12,7 @@ import io.vertx.core.Future;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.IntPredicate;
 import java.util.function.ObjIntConsumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +35,7 @@ public final class DatagramLink implements ClientLink {
 
   private ObjIntConsumer<byte[]> socket = (data, node) -> {};
   private Runnable closer = () -> {};
+  private IntPredicate ignored = from -> false;
   private @Nullable Welcome session;
   private int counter;
   private int unanswered;
@@ -58,6 +60,11 @@ public final class DatagramLink implements ClientLink {
   public void use(ObjIntConsumer<byte[]> sending, Runnable closing) {
     socket = sending;
     closer = closing;
+  }
+
+  @Override
+  public void ignore(IntPredicate nodes) {
+    ignored = nodes;
   }
 
   @Override
@@ -114,7 +121,7 @@ public final class DatagramLink implements ClientLink {
 
   /** Handles a datagram from the node with this index. */
   public void onDatagram(byte[] data, int from) {
-    if (waiter == null) {
+    if (waiter == null || ignored.test(from)) {
       return; // the client may hang, and must then not go on with a registration
     }
     if (data.length == BeatCodec.ACK_BYTES) {

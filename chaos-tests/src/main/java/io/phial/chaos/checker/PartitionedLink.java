@@ -45,6 +45,7 @@ final class PartitionedLink implements ClientLink {
     }
     if (link == null) {
       link = backend.link(protocol, sender, this::onSentAway);
+      link.ignore(this::isCutOff);
     }
     node = target;
     link.send(
