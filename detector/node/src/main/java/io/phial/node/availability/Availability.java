@@ -351,7 +351,7 @@ public record Availability(
       return State.UNKNOWN;
     } else if (perhapsUp + clients.of(State.FAILED) >= needed) {
       return State.FAILED;
-    } else if (up + clients.of(State.FAILED) + clients.of(State.DOWN) > 0) {
+    } else if (perhapsUp + clients.of(State.FAILED) + clients.of(State.DOWN) > 0) {
       return State.DOWN;
     } else if (clients.of(State.LEFT) > 0) {
       return minimum > 0 ? State.DOWN : State.LEFT;

@@ -244,6 +244,14 @@ class AvailabilityTest {
   }
 
   @Test
+  void shouldCallAGroupDownIfItsUnknownMembersCannotMakeUpTheMinimum() {
+    var verdicts = Map.of("web/0", steps("0 ALIVE", "80 DEAD 20 70"), "web/1", steps("50 ALIVE"));
+
+    assertThat(of(verdicts, NONE, Map.of(0L, 2), 0).group())
+        .isEqualTo(new Shares(0, 80, 0, 20, 1, 0.0));
+  }
+
+  @Test
   void shouldDivideTheTimeIntoEqualParts() {
     var verdicts = Map.of("web", steps("10 ALIVE", "45 DEAD", "80 LEFT"));
 
