@@ -447,6 +447,10 @@ public final class AlertTable {
     if (entry.steadyAtMillis != 0
         && entry.steadyAtMillis == row.steadyAtMillis
         && !hasLaterFailures) {
+      // A node that was cut off may have missed a whole outage. The wait counts from its end.
+      if (entry.incident != null && same.outages() > entry.incident.outages()) {
+        entry.steadyAtMillis = Math.max(entry.steadyAtMillis, same.toMillis());
+      }
       entry.incident = same;
     }
   }

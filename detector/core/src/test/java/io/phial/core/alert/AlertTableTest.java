@@ -152,6 +152,27 @@ class AlertTableTest {
         .containsExactly(recoveredMillis);
   }
 
+  /** A node that was cut off brings back an alert that has missed the second outage. */
+  @ParameterizedTest
+  @CsvSource({"2, 30", "1, 1"})
+  void shouldBeginTheWaitAnewOnlyIfTheHistoryShowsAnotherOutage(int outages, int waitSeconds) {
+    conditions.add(new Condition("group:web", Alert.Kind.GROUP, "web/", 1, "too few", 0));
+    long sinceMillis = nowMillis;
+    pass(5);
+    conditions.clear();
+    pass(1);
+    table.onMeasured(table.rows().get(0), new Incident(sinceMillis, nowMillis, 6_000, 1, 0));
+    isCutOff = true;
+    pass(100);
+    isCutOff = false;
+    table.onMeasured(table.rows().get(0), new Incident(sinceMillis, nowMillis, 9_000, outages, 0));
+
+    pass(waitSeconds - 1);
+    assertThat(open()).hasSize(1);
+    pass(1);
+    assertThat(open()).isEmpty();
+  }
+
   @Test
   void shouldOpenWithTheBeginningThatTheHistoryShows() {
     listed.put("web", Health.DEAD);
