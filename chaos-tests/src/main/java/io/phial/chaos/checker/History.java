@@ -318,6 +318,11 @@ public final class History {
     listedIncidents.put(episode, incident);
   }
 
+  /** Records that {@code /v1/alerts} gives no length for an episode, as after a relapse. */
+  public synchronized void withdrawListed(String episode) {
+    listedIncidents.remove(episode);
+  }
+
   synchronized List<ReportedAvailability.Incident> listedIncidents() {
     return List.copyOf(listedIncidents.values());
   }

@@ -98,10 +98,12 @@ final class SimAlerts implements AlertEvaluator.Port {
     long toRunMillis = evaluator.toEpochMillis() - process.run.originMillis();
     for (AlertTable.SavedAlert row : evaluator.rows()) {
       Incident incident = row.incident();
-      if (incident != null
-          && row.isListed()
-          && evaluator.isEvaluating()
-          && !evaluator.isPartial()) {
+      if (!row.isListed() || !evaluator.isEvaluating() || evaluator.isPartial()) {
+        continue;
+      }
+      if (incident == null) {
+        process.run.history.withdrawListed(NotificationRows.episodeOf(row.alert()));
+      } else {
         process.run.history.addListed(
             NotificationRows.episodeOf(row.alert()),
             ReportedAvailability.Incident.listed(

@@ -486,6 +486,19 @@ class CheckerTest {
         .containsExactly(Rule.LENGTH);
   }
 
+  @Test
+  void shouldCompareAListedLengthUnlessTheListHasWithdrawnIt() {
+    var length = ReportedAvailability.Incident.listed(ID, 10_000, 20_000, 10_000, 40_000);
+    Client kept = running();
+    kept.history.addListed("1", length);
+    Client relapsed = running();
+    relapsed.history.addListed("1", length);
+    relapsed.history.withdrawListed("1");
+
+    assertThat(brokenIfAlwaysShownUp(kept)).contains(Rule.SAME_NUMBERS);
+    assertThat(brokenIfAlwaysShownUp(relapsed)).doesNotContain(Rule.SAME_NUMBERS);
+  }
+
   private static List<Rule> brokenIfAlwaysShownUp(Client client) {
     var numbers =
         new ReportedAvailability() {

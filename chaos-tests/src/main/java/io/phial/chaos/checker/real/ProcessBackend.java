@@ -321,8 +321,13 @@ final class ProcessBackend implements Backend, AutoCloseable {
   }
 
   private void noteIncidents(JsonNode answer) {
+    if (answer.path("partial").asBoolean()) {
+      return;
+    }
     for (JsonNode it : answer.path("alerts")) {
-      if (it.hasNonNull("downMs") && !answer.path("partial").asBoolean()) {
+      if (!it.hasNonNull("downMs")) {
+        history.withdrawListed(it.path("episode").asText());
+      } else {
         history.addListed(
             it.path("episode").asText(),
             ReportedAvailability.Incident.listed(
