@@ -463,6 +463,7 @@ final class Reconciler {
         .forEach(pod -> pods.put(pod.namespace() + "/" + pod.name(), pod));
     List<String> deleted = new ArrayList<>();
     List<Pod> reported = new ArrayList<>();
+    List<Pod> silent = new ArrayList<>();
     List<Pod> unwatched = new ArrayList<>();
     for (PhialApi.DeadPod dead : nodes.deadPods()) {
       String id = dead.id();
@@ -478,9 +479,11 @@ final class Reconciler {
                   it ->
                       it.owner().startsWith("DaemonSet ") && cluster.machineOf(it).isCordoned())) {
         deleted.add(id);
+      } else {
+        pod.ifPresent(silent::add);
       }
     }
-    services.onDead(reported, unwatched, nowMillis);
+    services.onDead(reported, silent, unwatched, nowMillis);
     forgetSome(deleted, nowMillis);
   }
 

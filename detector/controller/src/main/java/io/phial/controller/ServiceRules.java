@@ -154,6 +154,9 @@ final class ServiceRules {
   /** The pods whose sidecars say nothing about their programs. */
   private Set<List<String>> unwatched = Set.of();
 
+  /** The pods whose sidecars are DEAD without having said why. */
+  private Set<List<String>> silent = Set.of();
+
   /** The groups under which the sidecars of Jobs beat. */
   private Set<String> groupsOfJobs = Set.of();
 
@@ -226,6 +229,7 @@ final class ServiceRules {
     long working =
         all.stream()
             .filter(pod -> pod.isReady() && !deadSinceMillis.containsKey(keyOf(pod)))
+            .filter(pod -> !(pod.hasSidecar() && silent.contains(keyOf(pod))))
             .count();
     boolean isPlain = id.equals(services.get(0).name().id());
     if (!isPlain && working + coming < min) {
@@ -448,8 +452,8 @@ final class ServiceRules {
     return nowMillis - machine.changedMillis() < service.name().annotations().startMillis();
   }
 
-  /** Takes all pods whose sidecars report that they are DEAD, or that they cannot watch them. */
-  void onDead(List<Pod> pods, List<Pod> unwatchedPods, long nowMillis) {
+  /** Takes all pods whose sidecars report that they are DEAD, are silent, or cannot watch them. */
+  void onDead(List<Pod> pods, List<Pod> silentPods, List<Pod> unwatchedPods, long nowMillis) {
     Map<List<String>, Long> before = deadSinceMillis;
     deadSinceMillis =
         pods.stream()
@@ -457,6 +461,7 @@ final class ServiceRules {
             .map(ServiceRules::keyOf)
             .distinct()
             .collect(Collectors.toMap(key -> key, key -> before.getOrDefault(key, nowMillis)));
+    silent = silentPods.stream().map(ServiceRules::keyOf).collect(Collectors.toSet());
     unwatched = unwatchedPods.stream().map(ServiceRules::keyOf).collect(Collectors.toSet());
   }
 

@@ -734,6 +734,34 @@ class ReconcilerTest implements PhialApi {
     assertThat(reports).containsExactly("one END Why: failed");
   }
 
+  @Test
+  void shouldCountNoPodAsLiveWhileItsSidecarIsSilent() throws IOException {
+    deployment(WATCH, 2);
+    pod("plain", READY);
+    podWithSidecar("a", "ReplicaSet", READY);
+    dead.add("shop/web/a");
+    pass(30);
+    // Its machine may be lost, so the nodes find the cause.
+    assertThat(web()).containsEntry("live", "1").doesNotContainKey("fault");
+    // A successor may have its name, but no sidecar.
+    pod("a", READY);
+    pass(10);
+    assertThat(web()).containsEntry("live", "2");
+  }
+
+  @Test
+  void shouldLackASilentPodWhenTooManyAreUnreadyToList() throws IOException {
+    deployment("phial.io/min: '2'", PodIds.TAGS_MAX + 2);
+    for (int i = 0; i < PodIds.TAGS_MAX + 2; i++) {
+      podWithSidecar("p" + i, "ReplicaSet", i < 2 ? READY : "phase: Running");
+    }
+    pass(10);
+    assertThat(web()).containsKey("fault").doesNotContainKey("live");
+    dead.add("shop/web/p0");
+    pass(10);
+    assertThat(web()).containsEntry("live", "1");
+  }
+
   private String unreadySinceNow() {
     return "startTime: '2026-06-01T00:00:00Z', conditions: [{type: Ready, lastTransitionTime: %s}]"
         .formatted(now());
