@@ -128,7 +128,10 @@ final class Reconciler {
         wanted.keySet().stream().map(ClientIds::tenant).collect(Collectors.toSet());
     told.keySet().retainAll(wanted.keySet());
     services.retain(
-        cluster.workloads().stream().map(one -> one.name().key()).collect(Collectors.toSet()));
+        wanted.values().stream()
+            .flatMap(List::stream)
+            .map(one -> one.name().key())
+            .collect(Collectors.toSet()));
     refusals.values().removeIf(refusal -> nowMillis - refusal.atMillis > 2 * LIST_MILLIS);
     backoffs.values().removeIf(backoff -> nowMillis - backoff.untilMillis > PAUSE_MILLIS_MAX);
     complaints.removeIf(id -> !id.equals(UNREPORTED) && !namespaces.contains(ClientIds.tenant(id)));

@@ -762,6 +762,21 @@ class ReconcilerTest implements PhialApi {
     assertThat(web()).containsEntry("live", "1");
   }
 
+  @Test
+  void shouldRaiseTheMinimumOnlyAsPodsArriveAfterAScaleUpFromZero() throws IOException {
+    deployment(WATCH, 8);
+    "abcdefgh".chars().forEach(name -> pod(Character.toString(name), READY));
+    pass(2);
+    deployment(WATCH, 0);
+    pods.clear();
+    pass(60);
+    deployment(WATCH, 8);
+    pod("i", READY);
+    pod("j", READY);
+    pass(2);
+    assertThat(web()).containsEntry("min", "2");
+  }
+
   private String unreadySinceNow() {
     return "startTime: '2026-06-01T00:00:00Z', conditions: [{type: Ready, lastTransitionTime: %s}]"
         .formatted(now());
