@@ -436,6 +436,10 @@ final class ServiceRules {
   /** Returns false if a pod has worked since its machine came back, and has failed by itself. */
   private static boolean hasFailedWith(KubernetesSnapshot.Machine machine, Pod pod) {
     Pod.Crash crash = pod.crash();
+    if (crash != null && crash.isKilled() && crash.atMillis() >= machine.changedMillis()) {
+      // A machine's return explains no lack of memory.
+      return false;
+    }
     if (crash != null
         && crash.ranMillis() > EARLY_MILLIS
         && crash.atMillis() > machine.changedMillis() + RECONNECT_MILLIS) {

@@ -777,6 +777,24 @@ class ReconcilerTest implements PhialApi {
     assertThat(web()).containsEntry("min", "2");
   }
 
+  @ParameterizedTest
+  @CsvSource({"OOMKilled, 2, fault", "OOMKilled, 10, fault", "Error, 10, machine"})
+  void shouldNotBlameAMachineThatIsBackForAnOomKill(String reason, int seconds, String cause)
+      throws IOException {
+    deployment(WATCH, 1);
+    pod("a", READY);
+    pass(10);
+    machineMillis = nowMillis;
+    String started = now();
+    nowMillis += 1_000L * seconds;
+    String rest =
+        "spec: {nodeName: m}, status: {%s, containerStatuses: [{name: app, lastState: {terminated: {reason: %s, exitCode: 137, startedAt: %s, finishedAt: %s}}}]}"
+            .formatted(unreadySinceNow(), reason, started, now());
+    pods.put("a", Pod.of(object("a", owner("ReplicaSet", "web"), rest)));
+    pass(2);
+    assertThat(web().keySet()).filteredOn(it -> it.matches("fault|machine")).containsExactly(cause);
+  }
+
   private String unreadySinceNow() {
     return "startTime: '2026-06-01T00:00:00Z', conditions: [{type: Ready, lastTransitionTime: %s}]"
         .formatted(now());
