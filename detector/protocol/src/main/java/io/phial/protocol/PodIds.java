@@ -34,12 +34,12 @@ public final class PodIds {
   private static final int NAME_CHARS_MIN = 16;
   private static final int HASH_BYTES = 6;
   private static final int GENERATED_CHARS_MAX = 63;
-  private static final String RANDOM = "-[b-df-hj-np-tv-xz24-9]{5}";
-  private static final Pattern OF_DAEMON_SET = Pattern.compile(RANDOM);
+  private static final String RANDOM = "[b-df-hj-np-tv-xz24-9]{5}";
+  private static final Pattern OF_DAEMON_SET = Pattern.compile("-" + RANDOM);
   private static final Pattern OF_STATEFUL_SET = Pattern.compile("-\\d+");
 
-  /** A CronJob appends the minutes since 1970. The hash of a Deployment has no 2 or 3. */
-  private static final Pattern OF_CRON_JOB = Pattern.compile("-[23]\\d{7}" + RANDOM);
+  /** A CronJob appends the minutes since 1970, maybe cut. A Deployment's hash has no 2 or 3. */
+  private static final Pattern OF_CRON_JOB = Pattern.compile("-[23]\\d{4,7}-?" + RANDOM);
 
   private PodIds() {}
 
@@ -59,17 +59,16 @@ public final class PodIds {
    */
   public static String kindOf(String group, String pod) {
     String workload = group.substring(group.indexOf('/') + 1);
-    // Kubernetes may have cut the hash out of a long name.
-    if (!pod.startsWith(workload) || pod.length() >= GENERATED_CHARS_MAX) {
+    String end = pod.startsWith(workload) ? pod.substring(workload.length()) : "";
+    if (OF_CRON_JOB.matcher(end).matches()) {
+      return "cronjob";
+    } else if (pod.length() >= GENERATED_CHARS_MAX) {
+      // Kubernetes may have cut a Deployment's hash out of a long name.
       return "";
-    }
-    String end = pod.substring(workload.length());
-    if (OF_DAEMON_SET.matcher(end).matches()) {
+    } else if (OF_DAEMON_SET.matcher(end).matches()) {
       return "daemonset";
-    } else if (OF_STATEFUL_SET.matcher(end).matches()) {
-      return "statefulset";
     }
-    return OF_CRON_JOB.matcher(end).matches() ? "cronjob" : "";
+    return OF_STATEFUL_SET.matcher(end).matches() ? "statefulset" : "";
   }
 
   /**
