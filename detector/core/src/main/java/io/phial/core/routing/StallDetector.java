@@ -15,11 +15,20 @@ public final class StallDetector {
   /** Just below the shortest time after which a client gives up and tries another node. */
   public static final long STALL_NANOS = ProtocolTimes.FAILOVER_NANOS_MIN * 9 / 10;
 
-  /** Old input keeps coming for a while: connections must be accepted before they are read. */
-  private static final long DRAIN_NANOS = 1_000 * MILLI;
+  private static final long DRAIN_NANOS_MIN = 1_000 * MILLI;
+  private static final long DRAIN_NANOS_MAX = 3_000 * MILLI;
 
   /** The last stall, and the start of the one before if its input was not yet drained. */
-  private record Stall(long sinceNanos, long startNanos, long endNanos) {}
+  private record Stall(long sinceNanos, long startNanos, long endNanos) {
+    /**
+     * Old input keeps coming for a while, because connections must be accepted before they are
+     * read. The longer the stall, the more of them wait.
+     */
+    boolean isDrained(long nowNanos) {
+      long drainNanos = Math.min(DRAIN_NANOS_MAX, (endNanos - sinceNanos) / 3);
+      return nowNanos - endNanos >= Math.max(DRAIN_NANOS_MIN, drainNanos);
+    }
+  }
 
   private volatile long tickNanos;
   private volatile Stall last;
@@ -27,7 +36,7 @@ public final class StallDetector {
   /** Creates a detector that has seen no stall. */
   public StallDetector(long nowNanos) {
     tickNanos = nowNanos;
-    last = new Stall(nowNanos, nowNanos, nowNanos - DRAIN_NANOS);
+    last = new Stall(nowNanos, nowNanos, nowNanos - DRAIN_NANOS_MIN);
   }
 
   /** Call at least every {@link #TICK_NANOS}. */
@@ -39,7 +48,7 @@ public final class StallDetector {
   /** Returns how long input that is read now may have waited: 0, or more than a stall. */
   public long waitedNanos(long nowNanos) {
     Stall stall = stall(nowNanos);
-    return nowNanos - stall.endNanos < DRAIN_NANOS ? nowNanos - stall.sinceNanos : 0;
+    return stall.isDrained(nowNanos) ? 0 : nowNanos - stall.sinceNanos;
   }
 
   // Looks back over two stalls at most, so that time advances on a loop that stalls all the time.
@@ -49,7 +58,6 @@ public final class StallDetector {
     if (nowNanos - tick <= STALL_NANOS) {
       return before;
     }
-    return new Stall(
-        tick - before.endNanos < DRAIN_NANOS ? before.startNanos : tick, tick, nowNanos);
+    return new Stall(before.isDrained(tick) ? tick : before.startNanos, tick, nowNanos);
   }
 }
