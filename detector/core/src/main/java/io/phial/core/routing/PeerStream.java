@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * then shrinks to one batch, and grows with each acknowledgement (slow start, RFC 5681, section
  * 3.1). A new route therefore loses nothing, and a slow peer gets less traffic.
  *
- * Each direction has its own connection, which only its sender can replace. A repeated batch may
- * mean that our acknowledgements are stuck, so it makes us send a tick, which then stalls too.
+ * Each direction has its own connection, which only its sender can replace. Our answers may be
+ * stuck, so a greeting or a repeated batch makes us send a tick, which then stalls too.
  *
  * A packet counts only if it names the present incarnation of both ends, so a recording is useless
  * after a restart. Both ends measure the offset of their clocks as NTP does (RFC 5905, section 8),
@@ -87,7 +87,7 @@ final class PeerStream {
   private long watermarkNanos;
   private long epoch;
   private boolean isActive;
-  private boolean hasSeenRepeat;
+  private boolean needsTick;
   private long reportedNanos;
   private long batchNanos;
 
@@ -170,7 +170,7 @@ final class PeerStream {
     closedNanos.add(nowNanos);
     queuedBytes += bytes(batch);
     batchNanos = nowNanos;
-    hasSeenRepeat = false;
+    needsTick = false;
     open.clear();
   }
 
@@ -191,7 +191,7 @@ final class PeerStream {
     // (compare RFC 896).
     if (open.position() > 0
         ? isTickDue || !isLate(nowNanos)
-        : isTickDue && (isActive || hasSeenRepeat) && !isCongested()) {
+        : isTickDue && (isActive || needsTick) && !isCongested()) {
       isActive &= nowNanos - reportedNanos < ACTIVE_NANOS;
       closeBatch(nowNanos);
     }
@@ -264,6 +264,7 @@ final class PeerStream {
     }
     if (packet.toIncarnation() != incarnation) {
       // Tell the peer which incarnation to address.
+      needsTick = true;
       transmit(null, nowNanos);
     } else {
       onAcknowledged(packet.acknowledged(), nowNanos);
@@ -324,7 +325,7 @@ final class PeerStream {
   private void onBatch(StreamPacket packet, long nowNanos) {
     Batch batch = packet.batch();
     isAckDue |= batch != null;
-    hasSeenRepeat |= batch != null && batch.number() <= received;
+    needsTick |= batch != null && batch.number() <= received;
     if (batch == null || batch.number() != received + 1) {
       return;
     }
@@ -383,6 +384,11 @@ final class PeerStream {
 
   /** Whether the stream needs no {@link #flush} until something is offered or arrives. */
   boolean isIdle() {
-    return !isActive && !isPeerActive && !isAckDue && queuedBytes == 0 && open.position() == 0;
+    return !isActive
+        && !isPeerActive
+        && !isAckDue
+        && !needsTick
+        && queuedBytes == 0
+        && open.position() == 0;
   }
 }

@@ -232,6 +232,14 @@ class PeerStreamTest {
   }
 
   @Test
+  void shouldReplaceAStuckConnectionThatCarriesOnlyTheAnswerToAGreeting() {
+    b.isConnectionStuck = true;
+    a.offer(0);
+    pass(1_500);
+    assertThat(b.received).hasSize(1);
+  }
+
+  @Test
   void shouldShowNoDetourOnceItCarriesNothing() {
     isCut = true;
     a.relay = "c";
