@@ -228,6 +228,7 @@ final class SimAlerts implements AlertEvaluator.Port {
         silent,
         counts.groups(),
         process.gossip().members(),
+        process.replicatedStore.nodes().ids(),
         process.expectations.table.expected(),
         id -> false,
         process.gossip().majority() ? seen : Coverage.MINORITY,

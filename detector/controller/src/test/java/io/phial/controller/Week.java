@@ -194,6 +194,7 @@ final class Week implements PhialApi {
         List.of(),
         groups,
         List.of(),
+        Set.of(),
         ExpectedSet.NOTHING,
         id -> false,
         HealthSurvey.Coverage.WHOLE,

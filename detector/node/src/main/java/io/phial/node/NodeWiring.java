@@ -252,7 +252,7 @@ final class NodeWiring {
             expectationCounts,
             certificates,
             machines,
-            id -> replicatedStore.nodes().whoDeclaredGone(id) != null,
+            replicatedStore.nodes(),
             this::problems);
     alerts =
         new AlertService(

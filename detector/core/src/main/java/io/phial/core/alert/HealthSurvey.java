@@ -40,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  * @param silent the live nodes that have not answered
  * @param groups all groups with a minimum
  * @param nodes the nodes as gossip sees them
+ * @param remembered the nodes that count for a majority; a restart of all nodes does not forget
+ *     them
  * @param isRemoved whether an id is that of a machine that no longer exists
  * @param machineWatch who may find that a lost machine explains the silence of a node
  */
@@ -49,6 +51,7 @@ public record HealthSurvey(
     List<String> silent,
     List<Group> groups,
     List<PeerStatus> nodes,
+    Set<String> remembered,
     ExpectedSet expected,
     Predicate<String> isRemoved,
     Coverage coverage,
@@ -239,6 +242,14 @@ public record HealthSurvey(
         wellNodes.add(node.node().id());
       }
     }
+    for (String id : unseenNodes()) {
+      conditions.add(
+          Condition.lostNode(
+                  id,
+                  "this node has not been seen since the others restarted",
+                  Math.max(UNCERTAIN_MILLIS, machineWatch.millis))
+              .with(lostWithMachine.getOrDefault(id, Impact.WARNING)));
+    }
     return new AlertTable.Input(
         clients,
         conditions,
@@ -248,6 +259,14 @@ public record HealthSurvey(
         expected::hasMinimum,
         isRemoved,
         coverage);
+  }
+
+  /** Gossip has no verdict about these. A minority names them in a problem of its own. */
+  private List<String> unseenNodes() {
+    return remembered.stream()
+        .filter(id -> coverage != Coverage.MINORITY && !id.equals(self))
+        .filter(id -> nodes.stream().noneMatch(it -> it.node().id().equals(id)))
+        .toList();
   }
 
   private String fateOfClients(PeerState state) {

@@ -160,6 +160,7 @@ class FromBeatToChatTest {
         List.of(),
         groups,
         nodes,
+        Set.of(),
         health.expected(),
         id -> false,
         coverage,

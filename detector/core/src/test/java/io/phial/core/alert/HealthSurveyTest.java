@@ -17,6 +17,7 @@ import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.wire.NodeInfo;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -43,6 +44,7 @@ class HealthSurveyTest {
         List.of(),
         List.of(),
         nodes,
+        Set.of(),
         ExpectedSet.NOTHING,
         id -> false,
         coverage,
@@ -53,6 +55,31 @@ class HealthSurveyTest {
   void shouldStopTheWatchdogWhileTheStoreIsAwayEvenIfAllNodesAnswer() {
     assertThat(survey(answer("n1", 0, new NodeProblem(Cause.DATA_DIR, "a"))).canTell()).isTrue();
     assertThat(survey(answer("n1", 0, new NodeProblem(Cause.STORE_AWAY, "a"))).canTell()).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"WHOLE, node:n3", "PARTIAL, node:n3", "MINORITY, ''"})
+  void shouldMissARememberedNodeThatGossipHasNeverSeen(Coverage coverage, String keys) {
+    var at = new Endpoint("10.0.0.2", 7946);
+    var second = new NodeInfo("n2", "", at, at, at, at, 1);
+    var survey =
+        new HealthSurvey(
+            "n1",
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(
+                new PeerStatus(second, 1, PeerState.ALIVE, 0, 0, 0, true, true, false, false, "")),
+            Set.of("n1", "n2", "n3"),
+            ExpectedSet.NOTHING,
+            id -> false,
+            coverage,
+            HealthSurvey.MachineWatch.NONE);
+
+    var conditions = survey.present(List.of()).conditions();
+
+    assertThat(String.join(" ", conditions.stream().map(one -> one.key()).toList()))
+        .isEqualTo(keys);
   }
 
   @Test

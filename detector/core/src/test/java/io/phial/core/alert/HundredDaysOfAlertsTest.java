@@ -280,6 +280,7 @@ class HundredDaysOfAlertsTest {
             List.of(),
             List.of(),
             List.of(),
+            Set.of(),
             health.expected(),
             id -> false,
             isCutOff ? Coverage.MINORITY : Coverage.WHOLE,

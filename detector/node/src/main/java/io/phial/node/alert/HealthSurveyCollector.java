@@ -25,6 +25,7 @@ import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
 import io.phial.node.query.ClusterQueries;
 import io.phial.node.query.ExpectationCounts;
+import io.phial.node.replication.QuorumMembers;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -34,7 +35,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -68,7 +68,7 @@ public final class HealthSurveyCollector {
   private final Machines machines;
   private final MachineWatch machineWatch;
   private final Shards shards;
-  private final Predicate<String> isDeclaredGone;
+  private final QuorumMembers quorum;
   private final Supplier<List<NodeProblem>> problems;
   private final NodeProblem.Ages ages = new NodeProblem.Ages();
 
@@ -84,12 +84,12 @@ public final class HealthSurveyCollector {
       ExpectationCounts counts,
       CertificateExpiries certificates,
       Machines machines,
-      Predicate<String> isDeclaredGone,
+      QuorumMembers quorum,
       Supplier<List<NodeProblem>> problems) {
     this.certificates = certificates;
     this.machines = machines;
     this.machineWatch = machineWatch(config.auth());
-    this.isDeclaredGone = isDeclaredGone;
+    this.quorum = quorum;
     this.vertx = vertx;
     this.selfId = config.node().id();
     this.bus = bus;
@@ -245,7 +245,10 @@ public final class HealthSurveyCollector {
         silent,
         groups,
         // Gossip lists such a node as DEAD for a day, but nobody waits for it.
-        gossip.members().stream().filter(it -> !isDeclaredGone.test(it.node().id())).toList(),
+        gossip.members().stream()
+            .filter(it -> quorum.whoDeclaredGone(it.node().id()) == null)
+            .toList(),
+        quorum.ids(),
         expectations.expectedGroups(),
         machines::isRemoved,
         gossip.majority() && !expectations.mayBeOutdated() ? seen : Coverage.MINORITY,

@@ -142,6 +142,7 @@ class AlertEvaluatorTest {
               silent,
               groups,
               List.of(),
+              Set.of(),
               ExpectedSet.NOTHING,
               any -> false,
               process.isCutOff && !countsOnMajority
