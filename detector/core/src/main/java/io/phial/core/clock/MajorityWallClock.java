@@ -30,11 +30,11 @@ public final class MajorityWallClock {
   /** Nodes that are gone must not outvote a clock that has been corrected since. */
   private static final long READING_NANOS_MAX = 600 * SECOND;
 
-  /** New readings that differ by less are noise, and must not look like a step of the clock. */
+  /** A new reading that differs by less is noise, unless it is more than twice as exact. */
   private static final long NOISE_MILLIS = 1_000;
 
-  /** Another node's wall clock showed a time at an instant of this node's monotonic clock. */
-  private record Reading(long epochMillis, long atNanos, long steadySinceNanos) {
+  /** A wall clock showed a time within {@code errorMillis} of an instant of the monotonic clock. */
+  private record Reading(long epochMillis, long atNanos, long errorMillis, long steadySinceNanos) {
     long millis(long nowNanos) {
       return epochMillis + (nowNanos - atNanos) / MILLI;
     }
@@ -46,7 +46,7 @@ public final class MajorityWallClock {
 
   /** Takes this node's wall clock. */
   public MajorityWallClock(long ownMillis, long nowNanos) {
-    own = new Reading(ownMillis, nowNanos, nowNanos);
+    own = new Reading(ownMillis, nowNanos, 0, nowNanos);
   }
 
   /** Returns the time of day, given that of this node's wall clock. */
@@ -67,6 +67,7 @@ public final class MajorityWallClock {
         new Reading(
             ownMillis,
             nowNanos,
+            0,
             isApart(own, ownMillis, nowNanos) ? nowNanos : own.steadySinceNanos);
     return (nowNanos - own.steadySinceNanos) / MILLI;
   }
@@ -76,12 +77,14 @@ public final class MajorityWallClock {
    */
   public void onAnswer(
       String node, long epochMillis, long steadyMillis, long askedNanos, long nowNanos) {
-    if (nowNanos - askedNanos <= ROUND_TRIP_NANOS_MAX) {
+    long errorNanos = (nowNanos - askedNanos) / 2;
+    if (2 * errorNanos <= ROUND_TRIP_NANOS_MAX) {
       readings.put(
           node,
           new Reading(
               epochMillis,
-              askedNanos + (nowNanos - askedNanos) / 2,
+              askedNanos + errorNanos,
+              errorNanos / MILLI,
               nowNanos - steadyMillis * MILLI));
     }
   }
@@ -100,6 +103,7 @@ public final class MajorityWallClock {
     if (readings.isEmpty()) {
       agreed = null;
     } else if (before == null
+        || 2 * best.errorMillis < before.errorMillis
         || Math.abs(before.millis(nowNanos) - best.millis(nowNanos)) > NOISE_MILLIS) {
       agreed = best;
     }

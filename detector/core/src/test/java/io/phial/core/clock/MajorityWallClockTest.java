@@ -1,5 +1,6 @@
 package io.phial.core.clock;
 
+import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -48,6 +49,22 @@ class MajorityWallClockTest {
     answer(TOMORROW, "n3", NOON, 0, 30 * SECOND);
 
     assertThat(clock.millis(NOON + 30_000, 30 * SECOND)).isEqualTo(NOON + 30_000);
+  }
+
+  @Test
+  void shouldCorrectTheTimeFromASlowAnswerWithAFastOne() {
+    answer(TOMORROW + 1_200, "n2", NOON, 0, 1_200 * MILLI);
+    answer(TOMORROW + 2_000, "n2", NOON + 2_000, 2 * SECOND, 2 * SECOND);
+
+    assertThat(clock.millis(TOMORROW + 2_000, 2 * SECOND)).isEqualTo(NOON + 2_000);
+  }
+
+  @Test
+  void shouldKeepTheTimeFromAFastAnswerAfterASlowOne() {
+    answer(TOMORROW, "n2", NOON, 0, 0);
+    answer(TOMORROW + 2_000, "n2", NOON + 1_000, SECOND, 2 * SECOND);
+
+    assertThat(clock.millis(TOMORROW + 2_000, 2 * SECOND)).isEqualTo(NOON + 2_000);
   }
 
   @Test
