@@ -771,9 +771,11 @@ public final class AlertTable {
       entry.basis = isDoubtful && entry.isFound ? Basis.CUT_OFF : entry.basis;
     } else if (entry.basis != Basis.CONFIRMED) {
       entry.doubtedAtMillis = orNow(entry.doubtedAtMillis, nowMillis);
+      // A partial answer can fake a condition, such as a shortage, but not a client's verdict.
+      boolean wasWhole = entry.kind.isAboutClients() ? wholeAtMillis != 0 : !present.isPartial();
       boolean isChecked =
           entry.kind == Kind.BLIND
-              || (!present.isPartial() && nowMillis - wholeAtMillis >= CONFIRM_MILLIS)
+              || (wasWhole && nowMillis - wholeAtMillis >= CONFIRM_MILLIS)
               || nowMillis - entry.doubtedAtMillis >= CONFIRM_MILLIS_MAX;
       // A client that is no longer registered at any node has not come back either.
       boolean holds = entry.isFailing || (!entry.isFound && !entry.clients.isEmpty());

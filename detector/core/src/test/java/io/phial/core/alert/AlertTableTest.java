@@ -470,12 +470,33 @@ class AlertTableTest {
     isCutOff = true;
     fail("pump");
     isCutOff = false;
-    for (int i = 0; i < 12; i++) {
+    for (int i = 0; i < 11; i++) {
       assertThat(open().get(0).basis()).isNotEqualTo(Alert.Basis.CONFIRMED);
-      isPartial = i % 3 == 1 || i == 10;
+      isPartial = i % 3 == 1;
       pass(1);
     }
     assertThat(open().get(0).basis()).isEqualTo(Alert.Basis.CONFIRMED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"9, 2", "0, 31"})
+  void shouldWaitLongForASilentOwnerOnlyIfTheClusterWasNeverWhole(
+      int wholeSeconds, int waitSeconds) {
+    isCutOff = true;
+    fail("pump");
+    fail("valve");
+    isCutOff = false;
+    pass(wholeSeconds);
+    isPartial = true;
+    listed.remove("pump");
+    listed.put("valve", Health.WELL);
+
+    pass(waitSeconds - 1);
+    assertThat(open()).extracting(Alert::basis).containsOnly(Alert.Basis.UNCONFIRMED);
+    pass(1);
+    assertThat(open())
+        .extracting(Alert::basis)
+        .containsExactly(Alert.Basis.CONFIRMED, Alert.Basis.UNCONFIRMED);
   }
 
   @Test
