@@ -424,10 +424,17 @@ public final class AlertTable {
   /**
    * Takes the incident that the history shows for a saved alert, unless the alert has changed
    * since.
+   *
+   * @param incident null if the history shows no downtime
    */
-  public void onMeasured(SavedAlert row, Incident incident) {
+  public void onMeasured(SavedAlert row, @Nullable Incident incident) {
     AlertEntry entry = entries.get(row.alert.key());
     if (entry == null || entry.openedAtMillis != row.alert.openedAtMillis()) {
+      return;
+    }
+    if (incident == null) {
+      // A later row about a blind time can turn all that was measured into unknown time.
+      entry.incident = null;
       return;
     }
     if (entry.isPending()) {

@@ -15,6 +15,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Measures the incidents of the alerts in the history, so that an outage has the same length
@@ -87,16 +88,15 @@ final class IncidentDurations {
                           nowMillis + toEpochMillis))
               .onSuccess(
                   found ->
-                      found
-                          .map(it -> it.plus(-toEpochMillis))
-                          // The history may still lack the recovery, as while the disk is full.
-                          .filter(it -> row.steadyAtMillis() == 0 || it.toMillis() < nowMillis)
-                          .ifPresent(it -> offer(row, it)));
+                      offer(row, found.map(it -> it.plus(-toEpochMillis)).orElse(null), nowMillis));
     }
   }
 
-  private void offer(SavedAlert row, Incident incident) {
-    results.add(table -> table.onMeasured(row, incident));
+  private void offer(SavedAlert row, @Nullable Incident incident, long nowMillis) {
+    // The history may still lack the recovery, as while the disk is full.
+    if (incident == null || row.steadyAtMillis() == 0 || incident.toMillis() < nowMillis) {
+      results.add(table -> table.onMeasured(row, incident));
+    }
   }
 
   private static boolean isMeasured(SavedAlert row) {

@@ -3,7 +3,9 @@ package io.phial.node.alert;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.alert.Alert;
+import io.phial.core.alert.AlertTable;
 import io.phial.core.alert.AlertTable.SavedAlert;
+import io.phial.core.alert.Incident;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,5 +62,24 @@ class IncidentDurationsTest {
       step(nowMillis, 20_000);
     }
     assertThat(measuredAt).containsExactly(20_000L, 21_000L, 22_000L, 23_000L, 24_000L, 29_000L);
+  }
+
+  @Test
+  void shouldWithdrawALengthOnceTheHistoryShowsNoDowntime() {
+    Alert alert = Alert.of("client:a", Alert.Kind.CLIENT, "a", 1, "why", OPENED_MILLIS, 0);
+    var incident = new Incident(9_000, 12_000, 3_000, 1, 0);
+    var row =
+        new SavedAlert(
+            alert, List.of(), 0, 12_000, 0, false, 9_000, 0, false, 0, false, false, incident);
+    var table = new AlertTable(60_000, false, List.of(row));
+
+    var unanswered = new IncidentDurations((about, found, now) -> Future.failedFuture("busy"));
+    unanswered.measure(table.rows(), 20_000, 0);
+    unanswered.apply(table);
+    assertThat(table.rows().get(0).incident()).isEqualTo(incident);
+
+    meter.measure(table.rows(), 20_000, 0);
+    meter.apply(table);
+    assertThat(table.rows().get(0).incident()).isNull();
   }
 }
