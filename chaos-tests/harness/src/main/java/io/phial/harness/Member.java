@@ -45,6 +45,10 @@ public final class Member {
   private volatile @Nullable Thread poller;
   private volatile boolean readsErrors;
   private volatile String lastPoll = "";
+  private volatile boolean hasPollFailed;
+  private volatile long answerNanos;
+  private volatile long longestSilenceNanos;
+  private @Nullable ChildProcess answered;
 
   Member(Cluster cluster, String name, @Nullable Host host, int port) {
     this.cluster = cluster;
@@ -232,6 +236,7 @@ public final class Member {
     all.addAll(command);
     ChildProcess child =
         ChildProcess.start(name, all, environment, log(), this::onLine, cluster.warden());
+    answerNanos = System.nanoTime();
     process = child;
     if (clock != null) {
       cluster.warden().atExit(WallClock.cleanup(child.pid()));
@@ -308,6 +313,7 @@ public final class Member {
     }
     Thread thread = new Thread(() -> pollForever(aliveNames), name + "-observer");
     thread.setDaemon(true);
+    answerNanos = System.nanoTime();
     thread.start();
     poller = thread;
   }
@@ -332,11 +338,48 @@ public final class Member {
         // The answer of a process that has been killed since no longer counts.
         if (asked != null && asked.isRunning()) {
           cluster.members().forEach(other -> report(other.name, alive.contains(other.name)));
+          recordSilence();
+          answered = asked;
+          answerNanos = System.nanoTime();
+          hasPollFailed = false;
         }
       }
     } catch (Exception e) {
       lastPoll = "; its adapter last threw " + e;
+      hasPollFailed = true;
+      recordSilence();
     }
+  }
+
+  private synchronized void recordSilence() {
+    // A program may take any time to start.
+    if (answered != null && answered.equals(process)) {
+      longestSilenceNanos = longestSilence().toNanos();
+    }
+  }
+
+  /** True if the adapter's last call threw, or it has been silent for {@link Timeline#RECOVERY}. */
+  public boolean isAdapterFailing() {
+    return hasPollFailed || silenceNanos() > Timeline.RECOVERY.toNanos();
+  }
+
+  /**
+   * Returns the longest time without an answer from the adapter, or zero if there is no adapter. A
+   * completed start does not count, nor does a fault that hides this member from all others.
+   */
+  public Duration longestSilence() {
+    return Duration.ofNanos(Math.max(longestSilenceNanos, silenceNanos()));
+  }
+
+  private long silenceNanos() {
+    long nowNanos = System.nanoTime();
+    long nanos = poller == null ? 0 : nowNanos - answerNanos;
+    for (Fault fault : cluster.timeline().faults()) {
+      if (cluster.members().stream().allMatch(other -> equals(other) || fault.hides(other, this))) {
+        nanos = Math.min(nanos, nowNanos - fault.endNanos());
+      }
+    }
+    return nanos;
   }
 
   /**

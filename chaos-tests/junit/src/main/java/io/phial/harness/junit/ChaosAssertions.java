@@ -25,19 +25,25 @@ public final class ChaosAssertions {
     Collection<T> of(Member member) throws Exception;
   }
 
+  /** Even a healthy adapter needs some time between two answers. */
+  private static final Duration SILENCE_TOLERATED = Duration.ofSeconds(1);
+
   private ChaosAssertions() {}
 
-  /** Waits until every member considers every other alive. */
+  /** Waits until every member considers every other alive, and no adapter is failing. */
   public static void awaitAllAlive(Cluster cluster, Duration limit) throws InterruptedException {
-    Supplier<List<String>> doubts =
-        () ->
-            pairs(
-                cluster,
-                "does not trust",
-                (a, b) -> !a.isRunning() || !cluster.timeline().isAlive(a, b));
-    Poll.until(limit, () -> doubts.get().isEmpty() || !cluster.missing().isEmpty());
+    BiPredicate<Member, Member> isInDoubt =
+        (a, b) -> !a.isRunning() || a.isAdapterFailing() || !cluster.timeline().isAlive(a, b);
+    List<String> doubts = new ArrayList<>();
+    Poll.until(
+        limit,
+        () -> {
+          doubts.clear();
+          doubts.addAll(pairs(cluster, "does not trust", isInDoubt));
+          return doubts.isEmpty() || !cluster.missing().isEmpty();
+        });
     check(cluster, "not running", cluster.missing());
-    check(cluster, "after " + text(limit), doubts.get());
+    check(cluster, "after " + text(limit), doubts);
   }
 
   /**
@@ -70,7 +76,8 @@ public final class ChaosAssertions {
   }
 
   /**
-   * Checks the false suspicions so far.
+   * Checks the false suspicions so far. Also fails if a member has exited by itself, or its adapter
+   * was silent for longer than {@link Timeline#RECOVERY}.
    *
    * @param perHourMax for one observer and one subject; 0 allows none
    */
@@ -81,11 +88,27 @@ public final class ChaosAssertions {
           String.format(Locale.ROOT, "%.1f mistakes per hour, above %s", perHour, perHourMax);
       check(cluster, rate, mistakes(cluster, Duration.ZERO));
     }
+    checkObserved(cluster, Timeline.RECOVERY);
   }
 
-  /** Checks that no false suspicion has lasted longer than this. */
+  /**
+   * Checks that no false suspicion has lasted longer than this. Also fails if a member has exited
+   * by itself, or its adapter was silent for longer than both this and one second.
+   */
   public static void assertMistakeDuration(Cluster cluster, Duration max) {
     check(cluster, "mistakes longer than " + text(max), mistakes(cluster, max));
+    checkObserved(cluster, max.compareTo(SILENCE_TOLERATED) > 0 ? max : SILENCE_TOLERATED);
+  }
+
+  private static void checkObserved(Cluster cluster, Duration silenceMax) {
+    check(cluster, "not running", cluster.missing());
+    check(
+        cluster,
+        "mistakes may have been missed",
+        cluster.members().stream()
+            .filter(m -> m.longestSilence().compareTo(silenceMax) > 0)
+            .map(m -> "the adapter of " + m + " gave no answer for " + text(m.longestSilence()))
+            .toList());
   }
 
   /**

@@ -10,11 +10,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.harness.Cluster;
 import io.phial.harness.Fault;
+import io.phial.harness.Timeline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -83,6 +85,49 @@ class ChaosAssertionsTest {
         .hasMessageContaining("no member has reported");
     assertThatThrownBy(() -> assertMistakeDuration(cluster, LONG))
         .hasMessageContaining("no member has reported");
+  }
+
+  @ChaosTest
+  void shouldNotPassWhileAnAdapterFailsWithoutAFault(Cluster cluster) throws Exception {
+    start(cluster);
+    AtomicBoolean isBroken = new AtomicBoolean();
+    for (String name : List.of("m1", "m2")) {
+      cluster
+          .member(name)
+          .observe(
+              () -> {
+                if (isBroken.get()) {
+                  throw new IOException("status 500");
+                }
+                return List.of("m1", "m2", "m3");
+              });
+    }
+    // Only an answer of the adapter restores this verdict.
+    cluster.member("m1").report("m3", false);
+    awaitAllAlive(cluster, LONG);
+    Fault freeze = cluster.freeze(cluster.member("m2"), LONG);
+    isBroken.set(true);
+    Thread.sleep(Timeline.RECOVERY.plusSeconds(1).toMillis());
+    freeze.heal();
+    assertThatThrownBy(() -> awaitAllAlive(cluster, Duration.ZERO))
+        .hasMessageContainingAll("m1 does not trust m2", "status 500");
+
+    isBroken.set(false);
+    awaitAllAlive(cluster, LONG);
+    assertMistakeDuration(cluster, LONG);
+    assertThatThrownBy(() -> assertMistakeDuration(cluster, Timeline.RECOVERY))
+        .hasMessageContaining("the adapter of m1 gave no answer for ")
+        .hasMessageNotContaining("the adapter of m2");
+    assertThatThrownBy(() -> assertMistakeRate(cluster, Double.MAX_VALUE))
+        .hasMessageContaining("the adapter of m1 gave no answer for ");
+  }
+
+  @ChaosTest(members = 2)
+  void shouldNotPassAfterAnObserverHasExited(Cluster cluster) throws Exception {
+    start(cluster);
+    cluster.member("m2").process().end(Duration.ZERO);
+    assertThatThrownBy(() -> assertMistakeDuration(cluster, LONG))
+        .hasMessageStartingWith("not running: m2 exited");
   }
 
   @ChaosTest(members = 2)
