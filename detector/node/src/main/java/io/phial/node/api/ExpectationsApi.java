@@ -230,6 +230,12 @@ public final class ExpectationsApi {
               } else if (stored.probe() != null) {
                 body.put("probe", stored.probe().shownOptions());
               }
+              if (before != null
+                  && before.isGroup()
+                  && !stored.isGroup()
+                  && before.id().equals(stored.id())) {
+                body.put("replacedMin", before.min());
+              }
               if (result.hasNewSecret()) {
                 body.put("pingPath", Expectation.PING_PATH + secret);
                 if (!publicUrl.isEmpty()) {

@@ -148,7 +148,7 @@ final class ExpectCommand extends QueryCommand {
       output.print(answer, terminal -> table(answer, terminal));
     } else {
       JsonFields answer = api.call("PUT", PATH + "/" + NodeApi.encoded(id) + query(), secrets());
-      output.print(answer, terminal -> confirmation(answer));
+      output.print(answer, terminal -> confirmation(answer) + replacedGroup(answer));
     }
     return Main.OK;
   }
@@ -222,6 +222,14 @@ final class ExpectCommand extends QueryCommand {
         + "\n"
         + pingUrl
         + "\n";
+  }
+
+  private static String replacedGroup(JsonFields answer) {
+    return answer.has("replacedMin")
+        ? "This replaces the group of that name, which had --min "
+            + answer.number("replacedMin")
+            + ".\n"
+        : "";
   }
 
   private static String firstResult(JsonFields answer) {

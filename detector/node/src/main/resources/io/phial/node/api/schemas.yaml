@@ -493,6 +493,7 @@ ExpectReply:
   properties:
     id: {type: string, description: A group's id has no final slash.}
     min: {type: integer, description: The group's minimum. 0 for a single client.}
+    replacedMin: {type: integer, description: 'The minimum of the group that this client, job or probe has replaced.'}
     schedule: *schedule
     probe: *probe
     firstResult:
