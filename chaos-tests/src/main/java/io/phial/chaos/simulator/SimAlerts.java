@@ -212,7 +212,13 @@ final class SimAlerts implements AlertEvaluator.Port {
     problems.addAll(process.replicatedStore.problems());
     problems.addAll(process.routing.problems());
     return new Answer(
-        process.id, slots, process.ownEpochMillis(), ScanResult.sum(found), problems, List.of());
+        process.id,
+        slots,
+        process.ownEpochMillis(),
+        ScanResult.sum(found),
+        problems,
+        List.of(),
+        true);
   }
 
   private HealthSurvey sum(List<Answer> answers) {

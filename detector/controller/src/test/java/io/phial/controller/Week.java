@@ -187,7 +187,7 @@ final class Week implements PhialApi {
     }
     var findings = new ScanResult(failing, watched, reasons, members, List.of());
     var answer =
-        new HealthSurvey.Answer("n", 0, cluster.nowMillis, findings, List.of(), darkMachines);
+        new HealthSurvey.Answer("n", 0, cluster.nowMillis, findings, List.of(), darkMachines, true);
     return new HealthSurvey(
         "n",
         List.of(answer),

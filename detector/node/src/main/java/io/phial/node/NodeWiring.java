@@ -253,7 +253,8 @@ final class NodeWiring {
             certificates,
             machines,
             replicatedStore.nodes(),
-            this::problems);
+            this::problems,
+            delivery::hasReceivers);
     alerts =
         new AlertService(
             vertx,
@@ -326,7 +327,7 @@ final class NodeWiring {
   /** Adds the problems that reach the alerts by another path. */
   private List<String> problemTexts() {
     List<String> texts = new ArrayList<>(HealthSurvey.describe(shards.blindness()));
-    alerts.wrongClocks().forEach(problem -> texts.add(problem.text()));
+    alerts.differences().forEach(problem -> texts.add(problem.text()));
     problems().forEach(problem -> texts.add(problem.text()));
     return texts;
   }

@@ -409,6 +409,18 @@ class AlertsTest {
   }
 
   @Test
+  void shouldListAProblemWhileOnlyTheSenderLacksReceivers() throws Exception {
+    int port = cluster(0);
+    PhialNode sender = start("n1", port);
+    settings.put("alerts.receivers", receiver.url("/chat"));
+    start("n2", port + 2);
+
+    until(
+        "a problem",
+        () -> call(sender, "GET", "/v1/nodes", "").body().contains("n1 has no alerts.receivers"));
+  }
+
+  @Test
   void shouldOpenAndCloseAnAlertInAlertmanager() throws Exception {
     Program.need("prometheus-alertmanager", "prometheus-alertmanager");
     String address = "127.0.0.1:" + NodeFixture.freePort();

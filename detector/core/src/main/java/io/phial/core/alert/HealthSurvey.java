@@ -114,6 +114,7 @@ public record HealthSurvey(
    * @param slots how many slots it has looked at
    * @param epochMillis its wall clock
    * @param machines the conditions of dark machines, and of certificates
+   * @param hasReceivers whether it could send alerts to anybody
    */
   public record Answer(
       String node,
@@ -121,7 +122,8 @@ public record HealthSurvey(
       long epochMillis,
       ScanResult clients,
       List<NodeProblem> problems,
-      List<Condition> machines) {
+      List<Condition> machines,
+      boolean hasReceivers) {
     /** Rejects missing values, since an answer may come from another node. */
     public Answer {
       Objects.requireNonNull(node, "node");
@@ -292,10 +294,11 @@ public record HealthSurvey(
                             && machineWatch == MachineWatch.CONTROLLER));
   }
 
-  /** Returns whether the death of any client or group would be found now. */
+  /** Returns whether the death of any client or group would be found now, and not go unsent. */
   public boolean canTell() {
     return coverage == Coverage.WHOLE
         && silent.isEmpty()
+        && missingReceivers().isEmpty()
         && answers.stream().allMatch(answer -> answer.clients.blindness().isEmpty())
         && answers.stream()
             .flatMap(answer -> answer.problems.stream())
@@ -423,7 +426,8 @@ public record HealthSurvey(
   private Map<String, List<NodeProblem>> problems() {
     Map<String, List<NodeProblem>> byNode = new TreeMap<>();
     answers.forEach(answer -> byNode.put(answer.node, new ArrayList<>(answer.problems)));
-    wrongClocks().forEach((node, problem) -> Objects.requireNonNull(byNode.get(node)).add(problem));
+    differences()
+        .forEach(one -> Objects.requireNonNull(byNode.get(one.getKey())).add(one.getValue()));
     return byNode;
   }
 
@@ -465,8 +469,29 @@ public record HealthSurvey(
     return new Condition(key, Kind.PHIAL, node, count, reason, pendingMillis);
   }
 
+  /** Returns the problems that only a comparison of the answers shows, each with its node. */
+  public List<Map.Entry<String, NodeProblem>> differences() {
+    return Stream.of(wrongClocks(), missingReceivers())
+        .flatMap(it -> it.entrySet().stream())
+        .toList();
+  }
+
+  /** Any node may come to send the alerts, so all need receivers once one has some. */
+  private Map<String, NodeProblem> missingReceivers() {
+    Map<String, NodeProblem> problems = new TreeMap<>();
+    for (Answer answer : answers) {
+      if (!answer.hasReceivers && answers.stream().anyMatch(Answer::hasReceivers)) {
+        String text =
+            answer.node
+                + " has no alerts.receivers while another node has some, so alerts are lost whenever it is the sender";
+        problems.put(answer.node, new NodeProblem(NodeProblem.Cause.RECEIVER, text));
+      }
+    }
+    return problems;
+  }
+
   /** Returns, by node, the wall clocks that are far from the median of all. */
-  public Map<String, NodeProblem> wrongClocks() {
+  private Map<String, NodeProblem> wrongClocks() {
     List<Answer> sorted =
         answers.stream().sorted(Comparator.comparingLong(Answer::epochMillis)).toList();
     Map<String, NodeProblem> problems = new TreeMap<>();

@@ -26,7 +26,7 @@ public record NodeProblem(Cause cause, String text, long beganAgoMillis) {
     DETOUR,
     /** A goodbye or another durable report was lost on its way to the owner. */
     STATEMENT_LOST,
-    /** A receiver does not accept alerts. */
+    /** A receiver does not accept alerts, or the node has no receivers while another has some. */
     RECEIVER,
     /** Calls to the watchdog fail. */
     WATCHDOG,

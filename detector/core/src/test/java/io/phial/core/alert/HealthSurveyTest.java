@@ -25,12 +25,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 class HealthSurveyTest {
   private static Answer answer(String node, long epochMillis, NodeProblem... problems) {
     return new Answer(
-        node, 0, epochMillis, ScanResult.sum(List.of()), List.of(problems), List.of());
+        node, 0, epochMillis, ScanResult.sum(List.of()), List.of(problems), List.of(), true);
   }
 
   private static Answer blind(String node, ProlongedBlindness... all) {
     var found = new ScanResult(List.of(), Map.of(), Map.of(), Map.of(), List.of(all));
-    return new Answer(node, 0, 0, found, List.of(), List.of());
+    return new Answer(node, 0, 0, found, List.of(), List.of(), true);
+  }
+
+  private static Answer withoutReceivers(String node) {
+    return new Answer(node, 0, 0, ScanResult.sum(List.of()), List.of(), List.of(), false);
   }
 
   private static HealthSurvey survey(Answer... answers) {
@@ -80,6 +84,24 @@ class HealthSurveyTest {
 
     assertThat(String.join(" ", conditions.stream().map(one -> one.key()).toList()))
         .isEqualTo(keys);
+  }
+
+  @Test
+  void shouldNameEachNodeWithoutReceiversAndStopTheWatchdogIfAnotherHasSome() {
+    HealthSurvey survey = survey(withoutReceivers("n1"), answer("n2", 0), withoutReceivers("n3"));
+
+    assertThat(survey.present(List.of()).conditions())
+        .map(Condition::key)
+        .containsExactly("problem:n1:RECEIVER", "problem:n3:RECEIVER");
+    assertThat(survey.canTell()).isFalse();
+  }
+
+  @Test
+  void shouldAcceptAClusterWithoutAnyReceivers() {
+    HealthSurvey survey = survey(withoutReceivers("n1"), withoutReceivers("n2"));
+
+    assertThat(survey.present(List.of()).conditions()).isEmpty();
+    assertThat(survey.canTell()).isTrue();
   }
 
   @Test

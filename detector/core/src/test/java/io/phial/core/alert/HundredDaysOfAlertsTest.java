@@ -272,7 +272,7 @@ class HundredDaysOfAlertsTest {
       scan.scanMore(nowNanos);
     }
     var answer =
-        new HealthSurvey.Answer("n1", 0, epochMillis(nowNanos), found, List.of(), List.of());
+        new HealthSurvey.Answer("n1", 0, epochMillis(nowNanos), found, List.of(), List.of(), true);
     var survey =
         new HealthSurvey(
             "n1",

@@ -111,7 +111,7 @@ public final class AlertEvaluator {
   private final Map<String, Unheard> unheardByOthers = new ConcurrentHashMap<>();
   private volatile List<SavedAlert> rows = List.of();
   private volatile EvaluatorHeartbeat evaluator = new EvaluatorHeartbeat("", true, 0);
-  private volatile List<NodeProblem> wrongClocks = List.of();
+  private volatile List<NodeProblem> differences = List.of();
   private volatile long joinedNanos;
   private volatile long askedNanos;
   private volatile long resumedNanos;
@@ -203,9 +203,9 @@ public final class AlertEvaluator {
         || replicatedStore.loop().nowNanos() - heartbeat.atNanos > IDLE_NANOS + SILENCE_NANOS;
   }
 
-  /** Returns the wall clocks that differ. Only the evaluating node compares them. */
-  public List<NodeProblem> wrongClocks() {
-    return isEvaluating ? wrongClocks : List.of();
+  /** Returns the clocks and receivers that differ. Only the evaluating node compares them. */
+  public List<NodeProblem> differences() {
+    return isEvaluating ? differences : List.of();
   }
 
   /** Notes that another node evaluates. If it does not hear this one, that does not count. */
@@ -379,7 +379,7 @@ public final class AlertEvaluator {
     table.dropClosed(sender::isSettled, nowMillis);
     last = survey;
     wasCalm = !present.isPartial() && present.conditions().isEmpty();
-    wrongClocks = List.copyOf(survey.wrongClocks().values());
+    differences = survey.differences().stream().map(Map.Entry::getValue).toList();
     rows = table.rows();
     evaluator = new EvaluatorHeartbeat(selfId, present.isPartial(), nowNanos);
     busyNanos = save() ? nowNanos : busyNanos;

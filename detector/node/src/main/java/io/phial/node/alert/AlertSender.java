@@ -182,6 +182,11 @@ public final class AlertSender {
         .forEach(one -> begin(one, NotificationScheduler.State.EMPTY));
   }
 
+  /** Returns whether the present settings name any receiver. */
+  public boolean hasReceivers() {
+    return !settings.receivers().isEmpty();
+  }
+
   /** Sets what finds the annotations for an id. */
   public void notes(Function<String, AlertAnnotations> byId) {
     notes = byId;

@@ -141,9 +141,9 @@ public final class AlertService {
     return work.timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).otherwiseEmpty();
   }
 
-  /** Returns the wall clocks that differ, if this node compares them. */
-  public List<NodeProblem> wrongClocks() {
-    return evaluator.wrongClocks();
+  /** Returns the clocks and receivers that differ, if this node compares them. */
+  public List<NodeProblem> differences() {
+    return evaluator.differences();
   }
 
   /**

@@ -34,6 +34,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -70,6 +71,7 @@ public final class HealthSurveyCollector {
   private final Shards shards;
   private final QuorumMembers quorum;
   private final Supplier<List<NodeProblem>> problems;
+  private final BooleanSupplier hasReceivers;
   private final NodeProblem.Ages ages = new NodeProblem.Ages();
 
   /** Creates the collector without answering yet. */
@@ -85,7 +87,8 @@ public final class HealthSurveyCollector {
       CertificateExpiries certificates,
       Machines machines,
       QuorumMembers quorum,
-      Supplier<List<NodeProblem>> problems) {
+      Supplier<List<NodeProblem>> problems,
+      BooleanSupplier hasReceivers) {
     this.certificates = certificates;
     this.machines = machines;
     this.machineWatch = machineWatch(config.auth());
@@ -99,6 +102,7 @@ public final class HealthSurveyCollector {
     this.counts = counts;
     this.shards = shards;
     this.problems = problems;
+    this.hasReceivers = hasReceivers;
   }
 
   private static MachineWatch machineWatch(AuthSettings auth) {
@@ -172,7 +176,8 @@ public final class HealthSurveyCollector {
                             question.node().equals(selfId)
                                 ? certificates.conditions().stream()
                                 : Stream.empty())
-                        .toList()));
+                        .toList(),
+                    hasReceivers.getAsBoolean()));
   }
 
   private static Part find(ShardLoop shard, AlertTable.ScanRequest interest, long nowNanos) {
