@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.harness.Cluster;
 import io.phial.harness.Fault;
+import io.phial.harness.Poll;
 import io.phial.harness.Timeline;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -107,7 +108,8 @@ class ChaosAssertionsTest {
     awaitAllAlive(cluster, LONG);
     Fault freeze = cluster.freeze(cluster.member("m2"), LONG);
     isBroken.set(true);
-    Thread.sleep(Timeline.RECOVERY.plusSeconds(1).toMillis());
+    Duration silence = Timeline.RECOVERY.plusSeconds(1);
+    Poll.until(LONG, () -> cluster.member("m1").longestSilence().compareTo(silence) > 0);
     freeze.heal();
     assertThatThrownBy(() -> awaitAllAlive(cluster, Duration.ZERO))
         .hasMessageContainingAll("m1 does not trust m2", "status 500");
