@@ -52,8 +52,6 @@ public final class RecordingSink implements ReportSink {
   public volatile boolean failing;
   public volatile boolean forgetful;
   public volatile int unroutableSession;
-  public volatile long registerNanos;
-  public volatile int registeredBeforeLastDatagram = -1;
 
   /** Runs on the event loop during each plain beat of a connection. */
   public volatile Runnable onBeat = () -> {};
@@ -174,9 +172,6 @@ public final class RecordingSink implements ReportSink {
   }
 
   private Reply register(ClientSpec spec) {
-    for (long ends = System.nanoTime() + registerNanos; System.nanoTime() - ends < 0; ) {
-      Thread.onSpinWait();
-    }
     specs.add(spec);
     calls.add("register " + spec.id());
     return new Reply.Applied(sessions.incrementAndGet() << 12 | 5, acceptedMillis);
@@ -257,7 +252,6 @@ public final class RecordingSink implements ReportSink {
 
       @Override
       public void beat(int session, long ticket, int sequence) {
-        registeredBeforeLastDatagram = specs.size();
         beats.incrementAndGet();
       }
 

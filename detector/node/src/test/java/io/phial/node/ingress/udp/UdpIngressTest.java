@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.report.Reply;
+import io.phial.node.datagram.DatagramPort;
+import io.phial.node.datagram.PortOptions;
+import io.phial.node.eventloop.Loop;
 import io.phial.node.ingress.Await;
 import io.phial.node.ingress.OpenIngress;
 import io.phial.node.ingress.RecordingSink;
@@ -22,10 +25,13 @@ import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Queue;
 import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -369,29 +375,47 @@ class UdpIngressTest {
 
   @Test
   void shouldAnswerABeatBeforeTheHellosThatCameEarlier() throws Exception {
-    int hellos = 400;
-    sink.registerNanos = 1_000_000;
-    String address = "127.0.0.1 " + socket.getLocalPort();
-    CountDownLatch sent = new CountDownLatch(1);
-    loop.runOnContext(
-        unused -> {
-          try {
-            sent.await();
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-        });
-    for (int i = 0; i < hellos; i++) {
-      String id = "crowd-" + i;
-      long cookie = SECRET.cookie(address, id, System.currentTimeMillis());
-      send(new RegistrationMessage.Hello(i + 1, cookie, 1, 0, id).encode());
+    int hellos = 40;
+    HeldLoop held = new HeldLoop(new ConcurrentLinkedQueue<>());
+    var address = new InetSocketAddress(socket.getLocalAddress(), 0);
+    var options = new PortOptions(address, false, 1_500, 1 << 20, 1 << 20);
+    DatagramPort port = Await.completed(DatagramPort.open(loop, options, ingress.newHandler(held)));
+    try {
+      socket.connect(socket.getLocalAddress(), port.port());
+      for (int i = 0; i < hellos; i++) {
+        String id = "crowd-" + i;
+        long cookie = SECRET.cookie("127.0.0.1 " + socket.getLocalPort(), id, held.epochMillis());
+        byte[] hello = new RegistrationMessage.Hello(i + 1, cookie, 1, 0, id).encode();
+        socket.send(new DatagramPacket(hello, hello.length));
+      }
+      byte[] beat = BeatCodec.beat(KEY, SESSION, 1);
+      socket.send(new DatagramPacket(beat, beat.length));
+      assertThat(BeatCodec.session(receive())).isEqualTo(SESSION);
+      assertThat(sink.specs).isEmpty();
+
+      loop.runOnContext(unused -> List.copyOf(held.tasks()).forEach(Runnable::run));
+      Await.isTrue(() -> sink.specs.size() == hellos);
+    } finally {
+      Await.completed(port.close());
     }
-    send(BeatCodec.beat(KEY, SESSION, 1));
-    sent.countDown();
-    while (BeatCodec.session(receive()) != SESSION) {
-      // Skip welcome messages.
+  }
+
+  /** Holds back all work that a handler leaves for a later turn. */
+  private record HeldLoop(Queue<Runnable> tasks) implements Loop {
+    @Override
+    public long nowNanos() {
+      return System.nanoTime();
     }
-    assertThat(sink.registeredBeforeLastDatagram).isBetween(0, hellos / 2);
+
+    @Override
+    public long epochMillis() {
+      return System.currentTimeMillis();
+    }
+
+    @Override
+    public void later(long millis, Runnable task) {
+      tasks.add(task);
+    }
   }
 
   @ParameterizedTest
