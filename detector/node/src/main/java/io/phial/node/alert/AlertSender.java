@@ -251,12 +251,15 @@ public final class AlertSender {
       long toEpochMillis) {
     this.nowMillis = nowMillis;
     isSending = true;
-    // A group that a cut-off node found short may still be pending when the partition ends.
+    // A relapse may still be pending: a node has just taken over, or has been cut off.
     Set<String> doubted =
         rows.stream()
             .map(SavedAlert::alert)
-            .filter(it -> it.kind() == Alert.Kind.GROUP && it.openedAtMillis() == 0)
-            .filter(it -> it.basis() != Alert.Basis.CONFIRMED)
+            .filter(it -> it.openedAtMillis() == 0)
+            .filter(
+                it ->
+                    it.kind().isAboutClients()
+                        || (it.kind() == Alert.Kind.GROUP && it.basis() != Alert.Basis.CONFIRMED))
             .map(Alert::key)
             .collect(Collectors.toSet());
     for (AlertReceiver receiver : settings.receivers()) {

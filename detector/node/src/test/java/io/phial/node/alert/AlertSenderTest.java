@@ -96,6 +96,23 @@ class AlertSenderTest {
   }
 
   @Test
+  void shouldSendNoEndWhileARelapseOfTheClientIsPending() throws ConfigException {
+    start("chat http://a/");
+    add(Alert.Kind.CLIENT, "a", 0);
+    pass(10);
+    add(Alert.Kind.CLIENT, "a", nowMillis);
+    var relapse = Alert.of("CLIENTa", Alert.Kind.CLIENT, "a", 1, "why", 0, 0);
+    alerts.add(
+        new SavedAlert(relapse, List.of("a"), 0, 0, 0, false, 0, 0, false, 0, false, false, null));
+    pass(60);
+    assertThat(heardBy("chat")).isEmpty();
+
+    alerts.remove(1);
+    pass(10);
+    assertThat(heardBy("chat")).singleElement().asString().contains("RESOLVED");
+  }
+
+  @Test
   void shouldTellAReceiverOnlyAboutItsPrefix() throws ConfigException {
     start("all http://ntfy/, web http://ntfy/ prefix=shop/web, bank http://ntfy/ prefix=bank/");
     add(Alert.Kind.CLIENT, "shop/web/1", 0);
