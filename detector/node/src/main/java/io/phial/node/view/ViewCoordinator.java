@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -305,11 +306,11 @@ public final class ViewCoordinator extends VerticleBase {
   }
 
   private int owned() {
-    int owned = 0;
-    for (int slot = 0; slot < Slots.COUNT; slot++) {
-      owned += slotOwners.isMine(slot) ? 1 : 0;
-    }
-    return owned;
+    return (int) ownSlots().count();
+  }
+
+  private IntStream ownSlots() {
+    return IntStream.range(0, Slots.COUNT).filter(slotOwners::isMine);
   }
 
   /**
@@ -559,7 +560,7 @@ public final class ViewCoordinator extends VerticleBase {
         case DEAD, LEFT -> {}
       }
     }
-    if (mayReclaimSlots && current != null && wanted.size() > 1 && owned() == 0) {
+    if (mayReclaimSlots && current != null && wanted.size() > 1 && ownSlots().findAny().isEmpty()) {
       // It has drained and restarted within one view. Only a node that joins is given slots.
       wanted.remove(slotOwners.selfId());
     }
