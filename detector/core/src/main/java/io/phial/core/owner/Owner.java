@@ -85,6 +85,7 @@ public final class Owner {
 
   private static final int QUEUED_MAX = 1 << 16;
   private static final int BEATS_PER_BATCH = Long.SIZE;
+  private static final String UNSCHEDULED = "its schedule is no longer expected";
   private static final byte[] NO_PAYLOAD = {};
   private static final Reply NOT_STORED =
       new Reply.Refused(Reply.Refused.Cause.UNDELIVERED, "no disk has stored this report", 1_000);
@@ -637,7 +638,7 @@ public final class Owner {
     for (String id : scheduled.keySet()) {
       int row = schedules.containsKey(id) ? Shard.NONE : shard.rowOf(id);
       if (row != Shard.NONE && !shard.verdict(row).isOver()) {
-        shard.onGoodbye(row, "its schedule is no longer expected", nowNanos);
+        shard.onGoodbye(row, UNSCHEDULED, nowNanos);
       }
     }
     scheduled = schedules;
@@ -669,6 +670,21 @@ public final class Owner {
     Map<String, Long> waits = new HashMap<>(awaitedSinceNanos);
     waits.keySet().retainAll(missingSinceNanos.keySet());
     shard.blind().onWaits(waits, waitNanos, nowNanos);
+    saveChanges(nowNanos);
+  }
+
+  /**
+   * Makes the jobs LEFT that wait for a first run which nobody expects any more. A node with old
+   * facts may have registered them again, and lost their slots before it learned of the removal.
+   *
+   * @param isForgotten whether an id's expectation is known to be removed, and not just missing
+   */
+  public void retireForgottenJobs(Predicate<String> isForgotten, long nowNanos) {
+    for (int row : shard.jobs().rows((job, at) -> shard.verdict(at) == Verdict.UNKNOWN)) {
+      if (!scheduled.containsKey(shard.id(row)) && isForgotten.test(shard.id(row))) {
+        shard.onGoodbye(row, UNSCHEDULED, nowNanos);
+      }
+    }
     saveChanges(nowNanos);
   }
 

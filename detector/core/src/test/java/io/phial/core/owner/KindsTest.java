@@ -4,6 +4,7 @@ import static io.phial.Verdict.ALIVE;
 import static io.phial.Verdict.DEAD;
 import static io.phial.Verdict.LEFT;
 import static io.phial.Verdict.SUSPECT;
+import static io.phial.Verdict.UNKNOWN;
 import static io.phial.common.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.ID;
 import static io.phial.core.owner.ClusterFixture.goodbye;
@@ -201,6 +202,32 @@ class KindsTest {
     assertThat(f.n3.request(new Report.Goodbye(new Sender.Named(ID), words)))
         .containsExactly(IS_EXPECTED_JOB);
     assertThat(f.verdicts()).isEmpty();
+    assertThatTheJobMissesItsRun();
+  }
+
+  @Test
+  void shouldRetireAJobThatTheLastOwnerRevivedFromOldFacts() {
+    expectTheJob();
+    f.n3.request(Report.Goodbye.retire(ID));
+    expectTheJob();
+    f.kill(f.n1);
+
+    f.everySecond(3, () -> f.n2.owner.retireForgottenJobs(id -> false, f.now));
+    assertThat(f.verdicts()).containsExactly(LEFT, UNKNOWN);
+    f.everySecond(3, () -> f.n2.owner.retireForgottenJobs(ID::equals, f.now));
+    assertThat(f.verdicts()).containsExactly(LEFT, UNKNOWN, LEFT);
+    assertThat(f.jobs.get(ID).verdict()).isEqualTo(LEFT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldKeepAForgottenJobThatRunsOrIsExpectedAgain(boolean isExpected) {
+    if (isExpected) {
+      expectTheJob();
+    } else {
+      f.n3.request(success());
+    }
+    f.n1.owner.retireForgottenJobs(ID::equals, f.now);
     assertThatTheJobMissesItsRun();
   }
 

@@ -248,6 +248,12 @@ public final class Expectations {
     return !replicatedStore.nodes().isCaughtUp();
   }
 
+  /** Returns whether this node has caught up, and knows that an id's expectation was removed. */
+  boolean isForgotten(String id) {
+    Row fact = replicatedStore.fact(EXPECTATION, id);
+    return fact != null && fact.isRemoval() && !mayBeOutdated();
+  }
+
   /** Returns what is wrong, one sentence each. */
   public List<String> problems() {
     return unreadable.stream()

@@ -62,8 +62,6 @@ public final class ExpectedClients {
     if (version != expectations.version()) {
       version = expectations.version();
       divide();
-    } else if (version == 0 && expected.clients().isEmpty() && expected.groups().isEmpty()) {
-      return;
     }
     ExpectedSet all = expected;
     for (int shard = 0; shard < shards.size(); shard++) {
@@ -75,6 +73,7 @@ public final class ExpectedClients {
                 health.expect(all);
                 owner.shard().probed().expect(own.probed);
                 owner.expect(own.ids, own.schedules, all.withinNanos(), now);
+                owner.retireForgottenJobs(expectations::isForgotten, now);
               });
     }
   }
