@@ -96,7 +96,7 @@ Client:
     transport:
       type: string
       enum: [UDP, TCP]
-      description: TCP if the client uses a protocol on top of TCP.
+      description: TCP for any protocol on top of TCP, also HTTP. See `protocol` for which one.
     protocol: {type: string, description: "The protocol of its beats if known, such as `http`."}
     intervalMs:
       type: integer
