@@ -57,7 +57,7 @@ final class RegistrationHandler {
       if (row != NONE) {
         start(row, spec);
 
-        beats.observe(row, false);
+        count(row, spec, false);
         String reason = ClientReasonText.registered(judge.numbers(row));
         judge.change(row, Verdict.ALIVE, Evidence.REGISTERED, reason);
       }
@@ -66,13 +66,21 @@ final class RegistrationHandler {
     } else if (!isOutdated(row, spec)) {
       ClientReasonText.Numbers before = judge.numbers(row);
       long known = clients.incarnation(row);
-      beats.observe(row, known != 0 && spec.incarnation() == known);
+      count(row, spec, known != 0 && spec.incarnation() == known);
       boolean restarted = known != 0 && spec.incarnation() != 0 && spec.incarnation() != known;
       beats.noteEndOfSilence(row);
       declareAgain(row, spec);
       beats.heard(row, Evidence.REGISTERED, before, restarted);
     }
     return row;
+  }
+
+  /** A datagram client asks for a session before its first beat. All others register with it. */
+  private void count(int row, ClientSpec spec, boolean endsGap) {
+    beats.observe(row, endsGap);
+    if (spec.session() == 0) {
+      beats.count(row);
+    }
   }
 
   /**

@@ -35,6 +35,17 @@ class ConnectionsTest {
   private final ClusterFixture f = new ClusterFixture();
 
   @Test
+  void shouldCountTheBeatThatRegistersAClient() {
+    f.n3.request(http(udp(1)));
+    assertThat(f.n1.snapshot().beats()).isOne();
+    f.pass(1_000);
+    Connection client = f.n3.connect(tcp(1));
+    assertThat(f.n1.snapshot().beats()).isEqualTo(2);
+    f.everySecond(1, client::beat);
+    assertThat(f.n1.snapshot().beats()).isEqualTo(3);
+  }
+
+  @Test
   void shouldJudgeAtTheOwnerWhereverTheConnectionIs() {
     Connection client = f.n3.connect(tcp(1));
     f.everySecond(10, client::beat);

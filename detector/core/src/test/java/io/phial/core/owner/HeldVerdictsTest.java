@@ -41,7 +41,7 @@ class HeldVerdictsTest {
     f.heal();
     f.everySecond(3, client::beat);
     assertThat(f.verdicts()).containsExactly(ALIVE);
-    assertThat(f.n1.snapshot().beats()).isEqualTo(43);
+    assertThat(f.n1.snapshot().beats()).isEqualTo(44);
     ClusterFixture undisturbed = new ClusterFixture();
     undisturbed.everySecond(43, undisturbed.n3.connect(tcp(1))::beat);
     assertThat(millisUntilDead(f)).isLessThan(millisUntilDead(undisturbed) + 1_000);

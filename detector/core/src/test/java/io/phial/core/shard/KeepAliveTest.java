@@ -33,7 +33,7 @@ class KeepAliveTest {
     }
     heardAfter(row, KEEP_ALIVE);
     assertThat(f.verdicts("a")).containsExactly(ALIVE);
-    assertThat(f.shard.snapshot(row, f.now).beats()).isEqualTo(7);
+    assertThat(f.shard.snapshot(row, f.now).beats()).isEqualTo(8);
     f.pass(10 * KEEP_ALIVE);
     assertThat(f.verdicts("a")).containsExactly(ALIVE, SUSPECT, DEAD);
   }
