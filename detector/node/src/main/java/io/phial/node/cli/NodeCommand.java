@@ -126,8 +126,9 @@ final class NodeCommand implements Callable<Integer> {
       logging.flush();
       runUntilStop(config, node);
     }
-    boolean isStopped = stop(config, node);
+    // Read it first, because the stop makes an unfinished start fail.
     Throwable cause = started.cause();
+    boolean isStopped = stop(config, node);
     if (cause instanceof StartException) {
       LOG.error("node cannot start: {}", cause.getMessage());
     } else if (cause != null) {

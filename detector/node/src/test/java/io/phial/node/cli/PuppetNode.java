@@ -48,6 +48,8 @@ final class PuppetNode implements NodeHandle {
   @Override
   public Future<Void> stop() {
     isStopWanted = true;
+    // A real node closes what its start is waiting for.
+    started.tryFail("closed");
     return stopped.future();
   }
 
