@@ -108,12 +108,22 @@ final class HazelcastSession {
               "event bus on hazelcast.bus-port " + options.busPort(),
               seconds,
               builder.buildClustered());
+      vertx.exceptionHandler(HazelcastSession::onUnhandled);
       bus = new ClusteredEventBus(manager.getNodeId(), vertx, seal.bus(), handlers, meters);
       await("event bus consumers", seconds, bus.open());
     } catch (RuntimeException e) {
       abandon();
       throw e;
     }
+  }
+
+  /**
+   * Vert.x 5.2.3 throws after each failed write to a peer, because its {@code SendContext.tryFail}
+   * always returns false. It has passed the failure on by then, so nothing is lost.
+   */
+  private static void onUnhandled(Throwable e) {
+    boolean isHarmless = "Promise already completed".equals(e.getMessage());
+    (isHarmless ? LOG.atDebug() : LOG.atError()).setCause(e).log("exception on the event bus");
   }
 
   private static VertxOptions vertxOptions(ClusterOptions options) {

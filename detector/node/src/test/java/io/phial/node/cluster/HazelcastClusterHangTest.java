@@ -9,6 +9,10 @@ import static io.phial.node.cluster.ClusterFixture.until;
 import static io.phial.node.cluster.ClusterFixture.view;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.hazelcast.core.HazelcastInstance;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -16,8 +20,11 @@ import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -48,6 +55,44 @@ final class HazelcastClusterHangTest {
       await(node.stop());
     }
     await(vertx.close());
+  }
+
+  /** If this times out, Vert.x has fixed its bug, and the session needs no exception handler. */
+  @Test
+  void shouldLogNoErrorWhenAWriteToAMemberFails() throws Exception {
+    List<Integer> ports = freePorts(2);
+    String cluster = "write-" + ports.get(0);
+    join("n1", cluster, ports.get(0), ports);
+    NodeBus bus = nodes.get(0).bus();
+    var logs = new ListAppender<ILoggingEvent>();
+    logs.list = new CopyOnWriteArrayList<>();
+    logs.start();
+    var loggers = (LoggerContext) LoggerFactory.getILoggerFactory();
+    loggers.getLogger(HazelcastSession.class).setLevel(Level.DEBUG);
+    loggers.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(logs);
+    Predicate<ILoggingEvent> isOfVertx =
+        event ->
+            event.getThrowableProxy() != null
+                && "Promise already completed".equals(event.getThrowableProxy().getMessage());
+    try (ClusterChild.Handle child = new ClusterChild.Handle("n2", cluster, ports.get(1), ports)) {
+      assertThat(child.answer()).startsWith("ok");
+      Buffer large = Buffer.buffer(new byte[500_000]);
+      Duration timeout = Duration.ofSeconds(10);
+      until("an answer", 30, () -> large.equals(await(bus.request("n2", "echo", large, timeout))));
+
+      child.signal("STOP");
+      // The kernel's buffers hold less, so some are unwritten when the silent connection is closed.
+      for (int i = 0; i < 40; i++) {
+        bus.request("n2", "echo", large, timeout);
+      }
+      until("a failed write", 30, () -> logs.list.stream().anyMatch(isOfVertx));
+
+      assertThat(logs.list.stream().filter(isOfVertx).map(ILoggingEvent::getLevel))
+          .containsOnly(Level.DEBUG);
+    } finally {
+      loggers.getLogger(Logger.ROOT_LOGGER_NAME).detachAppender(logs);
+      loggers.getLogger(HazelcastSession.class).setLevel(null);
+    }
   }
 
   /** If the master hangs, the survivors must elect another, which is a different code path. */
