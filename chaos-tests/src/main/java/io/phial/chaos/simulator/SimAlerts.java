@@ -218,7 +218,7 @@ final class SimAlerts implements AlertEvaluator.Port {
         ScanResult.sum(found),
         problems,
         List.of(),
-        true);
+        List.of());
   }
 
   private HealthSurvey sum(List<Answer> answers) {

@@ -187,7 +187,8 @@ final class Week implements PhialApi {
     }
     var findings = new ScanResult(failing, watched, reasons, members, List.of());
     var answer =
-        new HealthSurvey.Answer("n", 0, cluster.nowMillis, findings, List.of(), darkMachines, true);
+        new HealthSurvey.Answer(
+            "n", 0, cluster.nowMillis, findings, List.of(), darkMachines, List.of());
     return new HealthSurvey(
         "n",
         List.of(answer),

@@ -254,7 +254,7 @@ final class NodeWiring {
             machines,
             replicatedStore.nodes(),
             this::problems,
-            delivery::hasReceivers);
+            delivery::receiverNames);
     alerts =
         new AlertService(
             vertx,

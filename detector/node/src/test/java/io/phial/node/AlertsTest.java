@@ -409,15 +409,20 @@ class AlertsTest {
   }
 
   @Test
-  void shouldListAProblemWhileOnlyTheSenderLacksReceivers() throws Exception {
+  void shouldListAProblemWhileTheNextSenderLacksAReceiver() throws Exception {
     int port = cluster(0);
+    String chat = "chat " + receiver.url("/chat");
+    settings.put("alerts.receivers", chat + ", pager " + receiver.url("/pager"));
     PhialNode sender = start("n1", port);
-    settings.put("alerts.receivers", receiver.url("/chat"));
+    settings.put("alerts.receivers", chat);
     start("n2", port + 2);
 
     until(
         "a problem",
-        () -> call(sender, "GET", "/v1/nodes", "").body().contains("n1 has no alerts.receivers"));
+        () ->
+            call(sender, "GET", "/v1/nodes", "")
+                .body()
+                .matches("(?s).*n2 lacks [^\"]*: pager\".*"));
   }
 
   @Test

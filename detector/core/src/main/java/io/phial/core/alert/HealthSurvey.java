@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -114,7 +115,7 @@ public record HealthSurvey(
    * @param slots how many slots it has looked at
    * @param epochMillis its wall clock
    * @param machines the conditions of dark machines, and of certificates
-   * @param hasReceivers whether it could send alerts to anybody
+   * @param receivers the names of those to which it would send alerts
    */
   public record Answer(
       String node,
@@ -123,13 +124,14 @@ public record HealthSurvey(
       ScanResult clients,
       List<NodeProblem> problems,
       List<Condition> machines,
-      boolean hasReceivers) {
+      List<String> receivers) {
     /** Rejects missing values, since an answer may come from another node. */
     public Answer {
       Objects.requireNonNull(node, "node");
       Objects.requireNonNull(clients, "clients");
       problems = List.copyOf(problems);
       machines = List.copyOf(machines);
+      receivers = List.copyOf(receivers);
     }
   }
 
@@ -476,15 +478,18 @@ public record HealthSurvey(
         .toList();
   }
 
-  /** Any node may come to send the alerts, so all need receivers once one has some. */
+  /** Any node may come to send the alerts, so each needs the receivers of all the others. */
   private Map<String, NodeProblem> missingReceivers() {
+    Set<String> all = new TreeSet<>();
+    answers.forEach(answer -> all.addAll(answer.receivers));
     Map<String, NodeProblem> problems = new TreeMap<>();
     for (Answer answer : answers) {
-      if (!answer.hasReceivers && answers.stream().anyMatch(Answer::hasReceivers)) {
+      List<String> missing = all.stream().filter(it -> !answer.receivers.contains(it)).toList();
+      if (!missing.isEmpty()) {
         String text =
-            answer.node
-                + " has no alerts.receivers while another node has some, so alerts are lost whenever it is the sender";
-        problems.put(answer.node, new NodeProblem(NodeProblem.Cause.RECEIVER, text));
+            "%s lacks these alerts.receivers of other nodes, so they get no alerts whenever it is the sender: %s"
+                .formatted(answer.node, String.join(", ", missing));
+        problems.put(answer.node, new NodeProblem(NodeProblem.Cause.RECEIVERS_DIFFER, text));
       }
     }
     return problems;

@@ -26,8 +26,10 @@ public record NodeProblem(Cause cause, String text, long beganAgoMillis) {
     DETOUR,
     /** A goodbye or another durable report was lost on its way to the owner. */
     STATEMENT_LOST,
-    /** A receiver does not accept alerts, or the node has no receivers while another has some. */
+    /** A receiver does not accept alerts. */
     RECEIVER,
+    /** The node lacks a receiver that another node has. */
+    RECEIVERS_DIFFER,
     /** Calls to the watchdog fail. */
     WATCHDOG,
     /** The data directory is missing, damaged or not writable. */
@@ -62,6 +64,7 @@ public record NodeProblem(Cause cause, String text, long beganAgoMillis) {
      */
     boolean oftenPasses() {
       return this == EXPECTATIONS_DIFFER
+          || this == RECEIVERS_DIFFER
           || this == RESTART_NEEDED
           || this == MACHINES
           || this == TOKEN_KEYS;

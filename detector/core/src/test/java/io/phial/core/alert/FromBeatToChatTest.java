@@ -153,7 +153,8 @@ class FromBeatToChatTest {
   }
 
   private HealthSurvey survey(ScanResult found, List<HealthSurvey.Group> groups) {
-    var answer = new HealthSurvey.Answer("n1", 0, nowMillis(), found, List.of(), machines, true);
+    var answer =
+        new HealthSurvey.Answer("n1", 0, nowMillis(), found, List.of(), machines, List.of());
     return new HealthSurvey(
         "n1",
         List.of(answer),

@@ -25,16 +25,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 class HealthSurveyTest {
   private static Answer answer(String node, long epochMillis, NodeProblem... problems) {
     return new Answer(
-        node, 0, epochMillis, ScanResult.sum(List.of()), List.of(problems), List.of(), true);
+        node, 0, epochMillis, ScanResult.sum(List.of()), List.of(problems), List.of(), List.of());
   }
 
   private static Answer blind(String node, ProlongedBlindness... all) {
     var found = new ScanResult(List.of(), Map.of(), Map.of(), Map.of(), List.of(all));
-    return new Answer(node, 0, 0, found, List.of(), List.of(), true);
+    return new Answer(node, 0, 0, found, List.of(), List.of(), List.of());
   }
 
-  private static Answer withoutReceivers(String node) {
-    return new Answer(node, 0, 0, ScanResult.sum(List.of()), List.of(), List.of(), false);
+  private static Answer sendingTo(String node, String... receivers) {
+    return new Answer(
+        node, 0, 0, ScanResult.sum(List.of()), List.of(), List.of(), List.of(receivers));
   }
 
   private static HealthSurvey survey(Answer... answers) {
@@ -87,21 +88,37 @@ class HealthSurveyTest {
   }
 
   @Test
-  void shouldNameEachNodeWithoutReceiversAndStopTheWatchdogIfAnotherHasSome() {
-    HealthSurvey survey = survey(withoutReceivers("n1"), answer("n2", 0), withoutReceivers("n3"));
+  void shouldNameTheReceiversThatEachNodeLacksAndStopTheWatchdog() {
+    HealthSurvey survey =
+        survey(sendingTo("n1"), sendingTo("n2", "pager", "chat"), sendingTo("n3", "chat"));
 
     assertThat(survey.present(List.of()).conditions())
         .map(Condition::key)
-        .containsExactly("problem:n1:RECEIVER", "problem:n3:RECEIVER");
+        .containsExactly("problem:n1:RECEIVERS_DIFFER", "problem:n3:RECEIVERS_DIFFER");
+    assertThat(survey.differences())
+        .map(it -> it.getValue().text().replaceFirst(" .*:", ""))
+        .containsExactly("n1 chat, pager", "n3 pager");
     assertThat(survey.canTell()).isFalse();
   }
 
   @Test
-  void shouldAcceptAClusterWithoutAnyReceivers() {
-    HealthSurvey survey = survey(withoutReceivers("n1"), withoutReceivers("n2"));
+  void shouldGiveARenamedReceiverTheTimeOfARollout() {
+    HealthSurvey survey = survey(sendingTo("n1", "old"), sendingTo("n2", "new"));
 
-    assertThat(survey.present(List.of()).conditions()).isEmpty();
-    assertThat(survey.canTell()).isTrue();
+    assertThat(survey.present(List.of()).conditions())
+        .map(Condition::pendingMillis)
+        .containsExactly(300_000L, 300_000L);
+  }
+
+  @Test
+  void shouldAcceptTheSameReceiversInAnyOrderOrNoneAtAll() {
+    for (HealthSurvey survey :
+        List.of(
+            survey(sendingTo("n1", "chat", "pager"), sendingTo("n2", "pager", "chat")),
+            survey(sendingTo("n1"), sendingTo("n2")))) {
+      assertThat(survey.present(List.of()).conditions()).isEmpty();
+      assertThat(survey.canTell()).isTrue();
+    }
   }
 
   @Test

@@ -272,7 +272,8 @@ class HundredDaysOfAlertsTest {
       scan.scanMore(nowNanos);
     }
     var answer =
-        new HealthSurvey.Answer("n1", 0, epochMillis(nowNanos), found, List.of(), List.of(), true);
+        new HealthSurvey.Answer(
+            "n1", 0, epochMillis(nowNanos), found, List.of(), List.of(), List.of());
     var survey =
         new HealthSurvey(
             "n1",

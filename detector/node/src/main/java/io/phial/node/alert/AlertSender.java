@@ -182,9 +182,9 @@ public final class AlertSender {
         .forEach(one -> begin(one, NotificationScheduler.State.EMPTY));
   }
 
-  /** Returns whether the present settings name any receiver. */
-  public boolean hasReceivers() {
-    return !settings.receivers().isEmpty();
+  /** Returns the names of the receivers in the present settings. */
+  public List<String> receiverNames() {
+    return settings.receivers().stream().map(AlertReceiver::name).toList();
   }
 
   /** Sets what finds the annotations for an id. */

@@ -34,7 +34,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -71,7 +70,7 @@ public final class HealthSurveyCollector {
   private final Shards shards;
   private final QuorumMembers quorum;
   private final Supplier<List<NodeProblem>> problems;
-  private final BooleanSupplier hasReceivers;
+  private final Supplier<List<String>> receivers;
   private final NodeProblem.Ages ages = new NodeProblem.Ages();
 
   /** Creates the collector without answering yet. */
@@ -88,7 +87,7 @@ public final class HealthSurveyCollector {
       Machines machines,
       QuorumMembers quorum,
       Supplier<List<NodeProblem>> problems,
-      BooleanSupplier hasReceivers) {
+      Supplier<List<String>> receivers) {
     this.certificates = certificates;
     this.machines = machines;
     this.machineWatch = machineWatch(config.auth());
@@ -102,7 +101,7 @@ public final class HealthSurveyCollector {
     this.counts = counts;
     this.shards = shards;
     this.problems = problems;
-    this.hasReceivers = hasReceivers;
+    this.receivers = receivers;
   }
 
   private static MachineWatch machineWatch(AuthSettings auth) {
@@ -177,7 +176,7 @@ public final class HealthSurveyCollector {
                                 ? certificates.conditions().stream()
                                 : Stream.empty())
                         .toList(),
-                    hasReceivers.getAsBoolean()));
+                    receivers.get()));
   }
 
   private static Part find(ShardLoop shard, AlertTable.ScanRequest interest, long nowNanos) {

@@ -163,7 +163,7 @@ class AlertEvaluatorTest {
             }
           });
       var found = new ScanResult(tally.counts(), clients, Map.of(), Map.of(), blindness);
-      return new HealthSurvey.Answer(id, 0, 0, found, problems, List.of(), true);
+      return new HealthSurvey.Answer(id, 0, 0, found, problems, List.of(), List.of());
     }
 
     @Override
