@@ -199,12 +199,22 @@ public final class NodeFixture {
   }
 
   static Phial connect(String id, Transport transport, Duration interval, PhialNode... nodes) {
+    return builder(id, transport, interval, nodes).connect();
+  }
+
+  /** Connects a client with a grace so long that no delay of its beats makes it SUSPECT. */
+  static Phial connectWithGrace(
+      String id, Transport transport, Duration interval, PhialNode... nodes) {
+    return builder(id, transport, interval, nodes).grace(Duration.ofMinutes(5)).connect();
+  }
+
+  private static Phial.Builder builder(
+      String id, Transport transport, Duration interval, PhialNode... nodes) {
     return Phial.builder()
         .id(id)
         .nodes(Arrays.stream(nodes).map(node -> endpoint(node.info(), transport)).toList())
         .transport(transport)
-        .interval(interval)
-        .connect();
+        .interval(interval);
   }
 
   private static Endpoint endpoint(NodeInfo info, Transport transport) {

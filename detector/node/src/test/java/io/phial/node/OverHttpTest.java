@@ -70,14 +70,16 @@ class OverHttpTest {
   @Test
   void shouldReportFailuresAndSilences() throws Exception {
     var starting = new FailedCheck(FailedCheck.State.STARTING, 60_000, "port 80 answers 503");
-    assertThat(FailedChecks.report(client("b").manual().connect(), starting)).isTrue();
+    // With a long interval, the single beat below neither expires nor leaves the client SUSPECT.
+    Phial.Builder manual = client("b").interval(Duration.ofMinutes(1)).manual();
+    assertThat(FailedChecks.report(manual.connect(), starting)).isTrue();
     assertThat(shown("b")).contains("UNKNOWN", "port 80 answers 503");
 
-    Phial agent = client("b").manual().connect();
+    Phial agent = manual.connect();
     agent.beat();
     untilLast(node, "b", "ALIVE");
     assertThat(agent.handOver(Duration.ofSeconds(30))).isTrue();
-    assertThat(client("b").manual().connect().gone("no disk & no luck")).isTrue();
+    assertThat(manual.connect().gone("no disk & no luck")).isTrue();
     assertThat(shown("b")).contains("DEAD", "no disk & no luck");
   }
 

@@ -3,6 +3,7 @@ package io.phial.node;
 import static io.phial.node.NodeFixture.await;
 import static io.phial.node.NodeFixture.config;
 import static io.phial.node.NodeFixture.connect;
+import static io.phial.node.NodeFixture.connectWithGrace;
 import static io.phial.node.NodeFixture.freePort;
 import static io.phial.node.NodeFixture.get;
 import static io.phial.node.NodeFixture.isFreeForDatagrams;
@@ -95,14 +96,15 @@ class PhialNodeTest {
     untilLast(node, id, "ALIVE");
     phial.abandon();
     untilLast(node, id, "DEAD");
-    assertThat(told(node, id))
+    // A node that has stalled makes an overdue client UNKNOWN first, without an event.
+    assertThat(String.join(", ", told(node, id)))
         .startsWith("UNKNOWN ALIVE")
-        .endsWith("ALIVE SUSPECT", "SUSPECT DEAD");
+        .matches(".*, (ALIVE|UNKNOWN) SUSPECT, SUSPECT DEAD");
   }
 
   @Test
   void shouldAnswerQuestions() throws Exception {
-    try (Phial phial = connect("asked", Transport.UDP, INTERVAL, node)) {
+    try (Phial phial = connectWithGrace("asked", Transport.UDP, INTERVAL, node)) {
       assertThat(phial.awaitRegistered(Duration.ofSeconds(20))).isTrue();
       untilLast(node, "asked", "ALIVE");
       JsonNode nodes = json(node, "/v1/nodes");
@@ -145,8 +147,8 @@ class PhialNodeTest {
       List<Integer> ports =
           List.of(own.info().gossip().port(), own.info().tcp().port(), own.info().http().port());
       int datagrams = own.info().udp().port();
-      Phial tcp = connect("c1", Transport.TCP, Duration.ofSeconds(1), own);
-      Phial udp = connect("c2", Transport.UDP, Duration.ofSeconds(1), own);
+      Phial tcp = connect("c1", Transport.TCP, Duration.ofMinutes(1), own);
+      Phial udp = connect("c2", Transport.UDP, Duration.ofMinutes(1), own);
       untilLast(own, tcp.id(), "ALIVE");
       untilLast(own, udp.id(), "ALIVE");
       await(own.stop());

@@ -53,7 +53,7 @@ import org.slf4j.LoggerFactory;
 class PortsFuzzTest {
   private static final int TRIES = 300;
   private static final NodeConfig CONFIG =
-      config("n1", Map.of("mqtt.port", "0", "websocket.port", "0"));
+      config("n1", Map.of("mqtt.port", "0", "websocket.port", "0", "clients.grace-min", "25s"));
   private static PhialNode node;
   private static final List<Phial> WITNESSES = new ArrayList<>();
   private static final ListAppender<ILoggingEvent> LOG = new ListAppender<>();

@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -73,7 +74,7 @@ class ProfilesOverSocketsTest {
     String id = "i".repeat(128);
     ClientTraits traits =
         new ClientTraits("p".repeat(16), ClientTraits.Mode.BACKGROUND, 100, "z".repeat(64));
-    assertThat(register(id, 1_000, traits).session()).isNotZero();
+    assertThat(register(id, 60_000, traits).session()).isNotZero();
     assertThat(client(id).get("verdict").asText()).isEqualTo("ALIVE");
   }
 
@@ -189,14 +190,28 @@ class ProfilesOverSocketsTest {
     assertThat(reason).contains(BlindCause.CROWD.text());
   }
 
+  /** Asks again after a refusal, which a node that has just stalled may give. */
   private static RegistrationMessage.Welcome register(
       String id, int intervalMillis, ClientTraits traits) throws Exception {
+    AtomicReference<RegistrationMessage> answer = new AtomicReference<>();
+    until(
+        "a welcome for " + id,
+        () -> {
+          answer.set(sayHello(id, intervalMillis, traits));
+          return answer.get() instanceof RegistrationMessage.Welcome;
+        });
+    return (RegistrationMessage.Welcome) answer.get();
+  }
+
+  private static RegistrationMessage sayHello(String id, int intervalMillis, ClientTraits traits)
+      throws Exception {
     try (DatagramSocket socket = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
       socket.setSoTimeout(20_000);
       var hello = new RegistrationMessage.Hello(42, 0, 7, intervalMillis, id, traits);
-      var challenge = (RegistrationMessage.Challenge) ask(socket, hello.encode());
-      return (RegistrationMessage.Welcome)
-          ask(socket, hello.withCookie(challenge.cookie()).encode());
+      RegistrationMessage first = ask(socket, hello.encode());
+      return first instanceof RegistrationMessage.Challenge challenge
+          ? ask(socket, hello.withCookie(challenge.cookie()).encode())
+          : first;
     }
   }
 
@@ -210,13 +225,21 @@ class ProfilesOverSocketsTest {
     return RegistrationMessage.decode(received, received.length);
   }
 
+  /** Repeats a beat that gets 503, as a client would. */
   private static HttpResponse<String> put(String idAndQuery, String body) throws Exception {
     int query = idAndQuery.indexOf('?');
     String path = "/v1/clients/" + idAndQuery.substring(0, query) + "/beat";
     URI uri = URI.create("http://" + node.info().http() + path + idAndQuery.substring(query));
-    return HTTP.send(
-        HttpRequest.newBuilder(uri).PUT(HttpRequest.BodyPublishers.ofString(body)).build(),
-        HttpResponse.BodyHandlers.ofString());
+    HttpRequest request =
+        HttpRequest.newBuilder(uri).PUT(HttpRequest.BodyPublishers.ofString(body)).build();
+    AtomicReference<HttpResponse<String>> answer = new AtomicReference<>();
+    until(
+        "an answer to " + idAndQuery,
+        () -> {
+          answer.set(HTTP.send(request, HttpResponse.BodyHandlers.ofString()));
+          return answer.get().statusCode() != 503;
+        });
+    return answer.get();
   }
 
   private static JsonNode client(String id) throws Exception {

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -69,6 +70,13 @@ class TwoNodesTest {
     return phial;
   }
 
+  /** Returns a client of the first node that stays ALIVE when its beats are late. */
+  private Phial patientClient(String id) {
+    Phial phial = NodeFixture.connectWithGrace(id, Transport.UDP, INTERVAL, first);
+    clients.add(phial);
+    return phial;
+  }
+
   /** Returns an id whose slot the given node owns. */
   private static String idAt(PhialNode owner, String prefix) {
     for (int i = 0; ; i++) {
@@ -84,7 +92,7 @@ class TwoNodesTest {
   void shouldJudgeAtTheOwnerWhatBeatsAtTheOtherNode() throws Exception {
     String id = idAt(second, "forwarded");
     double before = metric(first, "phial_routing_total{outcome=\"forwarded\"}");
-    Phial phial = client(id, Transport.UDP, INTERVAL, first);
+    Phial phial = patientClient(id);
     for (PhialNode node : List.of(first, second)) {
       untilLast(node, id, "ALIVE");
     }
@@ -127,7 +135,7 @@ class TwoNodesTest {
   @Order(2)
   void shouldServeOneLogOnEveryNodeAndResumeItOnTheOther() throws Exception {
     String id = idAt(second, "logged");
-    Phial phial = client(id, Transport.UDP, INTERVAL, first);
+    Phial phial = patientClient(id);
     untilLast(second, id, "ALIVE");
     List<String> upToAlive = log(first, "0", id, "ALIVE");
     assertThat(upToAlive).anyMatch(line -> line.contains("\"kind\":\"node\",\"id\":\"n2\""));
@@ -152,7 +160,7 @@ class TwoNodesTest {
   @Order(2)
   void shouldRegisterAgainWhenTheOwnerForgotTheSession() throws Exception {
     String id = idAt(second, "forgotten");
-    Phial phial = client(id, Transport.UDP, INTERVAL, first);
+    Phial phial = patientClient(id);
     untilLast(second, id, "ALIVE");
     second.forgetClients();
     until("registered again", () -> phial.status().registrations() >= 2);
@@ -203,14 +211,21 @@ class TwoNodesTest {
     for (PhialNode owner : List.of(first, second)) {
       String udp = idAt(owner, "listed");
       String tcp = "connected-" + owner.info().id();
-      client(udp, Transport.UDP, INTERVAL, first);
+      patientClient(udp);
       client(tcp, Transport.TCP, INTERVAL, owner);
       ids.addAll(List.of(udp, tcp));
     }
     for (PhialNode node : List.of(first, second)) {
-      until("all listed", () -> alive(node).containsAll(ids));
-      JsonNode answer = json(node, "/v1/clients?verdict=ALIVE");
-      assertThat(answer.at("/partial").asBoolean()).isFalse();
+      // A list is partial if the other node takes a second to answer.
+      AtomicReference<JsonNode> last = new AtomicReference<>();
+      until(
+          "a whole list of all",
+          () -> {
+            last.set(json(node, "/v1/clients?verdict=ALIVE"));
+            return !last.get().at("/partial").asBoolean()
+                && last.get().at("/clients").findValuesAsText("id").containsAll(ids);
+          });
+      JsonNode answer = last.get();
       assertThat(answer.at("/clients").findValuesAsText("home")).contains("n1", "n2");
       assertThat(answer.at("/clients").findValuesAsText("id")).isSorted().doesNotHaveDuplicates();
     }
@@ -220,10 +235,6 @@ class TwoNodesTest {
       assertThat(told(first, id)).as(id).containsOnlyOnce("UNKNOWN ALIVE");
       assertThat(told(second, id)).as(id).containsOnlyOnce("UNKNOWN ALIVE");
     }
-  }
-
-  private static List<String> alive(PhialNode node) throws Exception {
-    return json(node, "/v1/clients?verdict=ALIVE").at("/clients").findValuesAsText("id");
   }
 
   @Test

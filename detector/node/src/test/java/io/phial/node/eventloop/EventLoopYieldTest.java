@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.ingress.Await;
 import io.vertx.core.Context;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.net.NetServer;
@@ -42,10 +43,16 @@ class EventLoopYieldTest {
   @Test
   void shouldLookAtTheSocketsBetweenTheSteps() throws Exception {
     NetServer server = vertx.createNetServer();
-    server.connectHandler(socket -> socket.handler(bytes -> heard.incrementAndGet()));
+    Promise<Void> accepted = Promise.promise();
+    server.connectHandler(
+        socket -> {
+          socket.handler(bytes -> heard.incrementAndGet());
+          accepted.complete();
+        });
     int port = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
     Context loop = vertx.getOrCreateContext();
     try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      Await.completed(accepted.future());
       OutputStream out = client.getOutputStream();
       loop.runOnContext(
           unused -> {

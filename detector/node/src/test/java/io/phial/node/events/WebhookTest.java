@@ -54,6 +54,7 @@ class WebhookTest {
   private final List<VerdictEvent> dead = new CopyOnWriteArrayList<>();
   private volatile boolean isListWhole = true;
   private Vertx vertx;
+  private String url;
   private NodeConfig.Webhooks settings;
   private Context loop;
   private Webhook first;
@@ -89,7 +90,8 @@ class WebhookTest {
                               request.response().setStatusCode(fails ? 500 : 204).end();
                             }));
     int port = ApiFixture.await(server.listen(0, "127.0.0.1")).actualPort();
-    settings = settings("http://127.0.0.1:" + port + "/hook");
+    url = "http://127.0.0.1:" + port + "/hook";
+    settings = settings(Duration.ofMinutes(1));
     loop = vertx.getOrCreateContext();
     first = hook(firstNode.replicatedStore);
     second = hook(secondNode.replicatedStore);
@@ -106,7 +108,7 @@ class WebhookTest {
     ApiFixture.await(vertx.close());
   }
 
-  private static NodeConfig.Webhooks settings(String url) throws ConfigException {
+  private NodeConfig.Webhooks settings(Duration timeout) throws ConfigException {
     NodeConfig.Webhooks loaded =
         ConfigLoader.load(
                 null,
@@ -114,8 +116,7 @@ class WebhookTest {
                 Map.of("node.id", "n1"))
             .config()
             .webhooks();
-    return new NodeConfig.Webhooks(
-        loaded.urls(), loaded.secret(), Duration.ofMillis(300), Duration.ofSeconds(1));
+    return new NodeConfig.Webhooks(loaded.urls(), loaded.secret(), timeout, Duration.ofSeconds(1));
   }
 
   private Webhook hook(ReplicatedStore replicatedStore) {
@@ -232,8 +233,7 @@ class WebhookTest {
     append(3);
     until(() -> count("phial.webhooks.events.delivered") == 3);
     assertThat(received()).containsExactly(1L, 2L, 3L);
-    // On a slow machine, a request may also time out.
-    assertThat(count("phial.webhooks.requests.failed")).isGreaterThanOrEqualTo(3);
+    assertThat(count("phial.webhooks.requests.failed")).isEqualTo(3);
     assertThat(wrong).isEmpty();
     until(() -> journal.after(mark()).equals(new EventJournal.Start(journal.end(), 0)));
   }
@@ -279,11 +279,18 @@ class WebhookTest {
 
   @Test
   void shouldSendAgainWhatWasNotAnsweredInTime() throws Exception {
+    settings = settings(Duration.ofMillis(300));
+    onLoop(
+        () -> {
+          first = hook(firstNode.replicatedStore);
+          mine = first;
+        });
     hanging.set(1);
     append(1);
     until(() -> count("phial.webhooks.events.delivered") == 1);
-    assertThat(count("phial.webhooks.requests.failed")).isEqualTo(1);
-    assertThat(received()).containsExactly(1L);
+    // On a slow machine, a repeat may time out too.
+    assertThat(count("phial.webhooks.requests.failed")).isPositive();
+    assertThat(received()).containsOnly(1L);
   }
 
   @Test

@@ -27,10 +27,14 @@ public final class Await {
 
   public static <T> void until(Supplier<T> actual, T expected) {
     long startedNanos = System.nanoTime();
-    while (!expected.equals(actual.get()) && System.nanoTime() - startedNanos < LIMIT_NANOS) {
+    // Some conditions hold only for a moment, so one match is enough.
+    while (!expected.equals(actual.get())) {
+      if (System.nanoTime() - startedNanos >= LIMIT_NANOS) {
+        assertThat(actual.get()).isEqualTo(expected);
+        return;
+      }
       LockSupport.parkNanos(2_000_000);
     }
-    assertThat(actual.get()).isEqualTo(expected);
   }
 
   public static void isTrue(Supplier<Boolean> condition) {

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -40,7 +41,7 @@ import org.junit.jupiter.api.condition.OS;
 /**
  * A guarded TLS port that has more work than time. Words stand in for its work: "hello" is a
  * handshake that takes more than a slice, "waste" is one that fails, "token" starts a check that
- * never ends, and "stall" stops the event loop.
+ * never ends, "stall" stops the event loop, and "timer" starts a timer and then stalls.
  */
 @Timeout(60)
 class OverloadTest {
@@ -119,7 +120,10 @@ class OverloadTest {
       case "waste" -> LockSupport.parkNanos(30_000_000);
       case "token" -> guard.authenticate(channel, word, checked -> {});
       case "stall" -> stallEnds.join();
-      case "timer" -> timer.begin();
+      case "timer" -> {
+        timer.begin();
+        handle(channel, "stall");
+      }
       default -> {}
     }
   }
@@ -262,12 +266,12 @@ class OverloadTest {
   void shouldReadWhatArrivedDuringAStallBeforeLookingForSilence() throws Exception {
     Socket stalling = established();
     Socket client = established();
-    sendAndAwait(stalling, "timer");
-    sendAndAwait(stalling, "stall");
+    // The stall must delay the first turn, because the timer never skips two in a row.
+    send(stalling, "timer");
+    Await.isTrue(() -> handled.contains("stall"));
     handled.clear();
     send(client, "beat");
-    Thread.sleep(50);
-    stallEnds.complete(true);
+    var unused = stallEnds.completeOnTimeout(true, 50, TimeUnit.MILLISECONDS);
 
     Await.isTrue(() -> handled.contains("turn"));
     assertThat(handled).startsWith("beat", "turn");

@@ -11,7 +11,6 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,16 +41,26 @@ class PythonClientTest {
             .redirectErrorStream(true)
             .start();
     try (BufferedReader output = client.inputReader()) {
-      assertThat(Arrays.asList(output.readLine(), output.readLine()))
-          .containsExactly("ack 1", "ack 2");
+      // The client skips an ack that takes over a second, so wait for two in a row.
+      int counter = nextAck(output);
+      for (int next = nextAck(output); next != counter + 1; next = nextAck(output)) {
+        counter = next;
+      }
+      int registrations = sink.calls.size();
       sink.forgetful = true;
-      Await.isTrue(() -> sink.calls.size() >= 2);
+      Await.isTrue(() -> sink.calls.size() > registrations);
     } finally {
       client.destroyForcibly().waitFor();
       Await.completed(ingress.stop());
       Await.completed(vertx.close());
     }
     assertThat(sink.calls).startsWith("register sensor-1", "register sensor-1");
+  }
+
+  private static int nextAck(BufferedReader output) throws IOException {
+    String line = output.readLine();
+    assertThat(line).matches("ack [0-9]+");
+    return Integer.parseInt(line.substring(4));
   }
 
   private static boolean isPythonThere() throws InterruptedException {

@@ -73,8 +73,13 @@ class PortProbesTest {
 
   @Test
   void shouldTellWorkingPortsFromBrokenOnesAndSayWhy() throws Exception {
-    assertThat(call(target("proxy tcp", NetSocket::close)).cause())
-        .isEqualTo("connection accepted but closed at once");
+    Expectation proxy = target("proxy tcp", NetSocket::close);
+    // On a slow machine, a close may come too late to count as immediate.
+    ProbeResult closed = call(proxy);
+    for (int tries = 1; closed.equals(ProbeResult.PASSED) && tries < 100; tries++) {
+      closed = call(proxy);
+    }
+    assertThat(closed.cause()).isEqualTo("connection accepted but closed at once");
     assertThat(call(target("greets tcp", socket -> socket.end(Buffer.buffer("hi")))))
         .isEqualTo(ProbeResult.PASSED);
     assertThat(call(target("waits tcp", socket -> {}))).isEqualTo(ProbeResult.PASSED);

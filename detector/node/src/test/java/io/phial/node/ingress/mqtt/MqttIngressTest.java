@@ -94,8 +94,8 @@ class MqttIngressTest {
 
   @Test
   void shouldTellARunOutKeepAlive() throws Exception {
-    Client client = connect5("dev", 1, "");
     long begun = System.nanoTime();
+    Client client = connect5("dev", 1, "");
     assertThat(client.packet()).startsWith("e0").contains("8d");
     assertThat(System.nanoTime() - begun).isGreaterThan(1_300_000_000L);
     assertThat(client.atEnd()).isTrue();
@@ -104,9 +104,9 @@ class MqttIngressTest {
 
   @Test
   void shouldBearWithAClientThatKeepsItsOwnKeepAlive() throws Exception {
+    long begun = System.nanoTime();
     Client client = connect5("1s/dev", 3, "");
     assertThat(sink.specs.get(0).intervalNanos()).isEqualTo(3_000_000_000L);
-    long begun = System.nanoTime();
     assertThat(client.packet()).startsWith("e0").contains("8d");
     assertThat(System.nanoTime() - begun).isGreaterThan(4_000_000_000L);
   }

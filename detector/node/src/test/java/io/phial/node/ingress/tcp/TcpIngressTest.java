@@ -150,6 +150,8 @@ class TcpIngressTest {
 
   @Test
   void shouldAskThoseWhoAnswer() throws Exception {
+    // No minimum gap, because after a delay two pings wait and are answered at once.
+    start(new TcpIngressOptions("127.0.0.1", 0, 10, 60_000, 60_000, 8, 0, true));
     Client client = client();
     client.send("HEARTBEAT lazy interval=300ms can=ping\n");
     assertThat(client.line()).isEqualTo("ACK");
@@ -396,12 +398,10 @@ class TcpIngressTest {
   @Test
   void shouldCloseStrangersThatSayNothing() throws Exception {
     start(new TcpIngressOptions("127.0.0.1", 0, 10, 60_000, 100, 8, 0, true));
-    Client known = client();
-    known.send("HEARTBEAT");
-    known.read(3);
+    Client known = acknowledgedClient();
     Client stranger = client();
     assertThat(stranger.atEnd()).isTrue();
-    assertThat(count("connections_expelled")).isEqualTo(1);
+    assertThat(count("connections_expelled")).isEqualTo(clients.size() - 1);
     known.send("HEARTBEAT");
     assertThat(known.read(3)).isEqualTo("ACK");
   }
@@ -409,11 +409,9 @@ class TcpIngressTest {
   @Test
   void shouldCloseAndCountWhoIsSilentForTooLong() throws Exception {
     start(new TcpIngressOptions("127.0.0.1", 0, 10, 100, 60_000, 8, 0, true));
-    Client client = client();
-    client.send("HEARTBEAT");
-    client.read(3);
+    Client client = acknowledgedClient();
     assertThat(client.atEnd()).isTrue();
-    assertThat(count("connections_expelled")).isEqualTo(1);
+    assertThat(count("connections_expelled")).isEqualTo(clients.size());
   }
 
   @Test
@@ -529,6 +527,21 @@ class TcpIngressTest {
     Client client = new Client(ingress.port());
     clients.add(client);
     return client;
+  }
+
+  /** Connects again if a short time limit of the ingress expires before the first beat. */
+  private Client acknowledgedClient() throws IOException {
+    while (true) {
+      Client client = client();
+      try {
+        client.send("HEARTBEAT");
+        if (client.read(3).equals("ACK")) {
+          return client;
+        }
+      } catch (java.net.SocketException e) {
+        // A reset also counts as closed.
+      }
+    }
   }
 
   /** A plain socket program. */
