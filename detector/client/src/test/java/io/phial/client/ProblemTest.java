@@ -31,12 +31,15 @@ class ProblemTest {
   }
 
   private static String problem(Phial phial, String expected) throws InterruptedException {
-    while (!phial.status().problem().contains(expected)) {
+    // The next attempt may fail for another reason, so keep the text that matched.
+    String problem = phial.status().problem();
+    while (!problem.contains(expected)) {
       // The test timeout bounds this loop.
       Thread.sleep(10);
+      problem = phial.status().problem();
     }
     assertThat(phial.awaitRegistered(Duration.ZERO)).isFalse();
-    return phial.status().problem();
+    return problem;
   }
 
   @Test
@@ -74,27 +77,27 @@ class ProblemTest {
 
   @Test
   void shouldTellThatAnotherServerIsThere() throws Exception {
-    try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      Thread server =
-          new Thread(
-              () -> {
-                try (Socket socket = other.accept()) {
-                  socket
-                      .getOutputStream()
-                      .write(
-                          "HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-                  socket.shutdownOutput();
-                  socket.getInputStream().readAllBytes();
-                } catch (IOException e) {
-                  // The assertion on the client's message catches this failure.
-                }
-              });
-      server.start();
+    try (ServerSocket other = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+      new Thread(() -> answerAsAWebServer(other)).start();
       try (Phial phial = connect(Transport.TCP, "127.0.0.1", other.getLocalPort())) {
         assertThat(problem(phial, "not a Phial node"))
             .endsWith("not a Phial node, it replied HTTP/1.1 400 Bad Request");
       }
-      server.join(20_000);
+    }
+  }
+
+  /** Answers every connection, because the client gives up on one after a second. */
+  private static void answerAsAWebServer(ServerSocket server) {
+    while (!server.isClosed()) {
+      try (Socket socket = server.accept()) {
+        socket
+            .getOutputStream()
+            .write("HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+        socket.shutdownOutput();
+        socket.getInputStream().readAllBytes();
+      } catch (IOException e) {
+        // The client has given up, or the test is over.
+      }
     }
   }
 }
