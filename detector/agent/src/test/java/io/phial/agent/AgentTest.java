@@ -73,7 +73,14 @@ class AgentTest {
       String nodes = "127.0.0.1:" + beats.getLocalPort() + ":" + api.getAddress().getPort();
       AgentConfig config =
           AgentConfig.load(
-              List.of("--nodes", nodes, "--group=g", "--name=a", "--port=0", "--poll=100ms"),
+              List.of(
+                  "--nodes",
+                  nodes,
+                  "--group=g",
+                  "--name=a",
+                  "--port=0",
+                  "--poll=100ms",
+                  "--interval=1m"),
               Map.of("PHIAL_AGENT_PROFILE", "service"));
       ByteArrayOutputStream log = new ByteArrayOutputStream();
       try (Agent agent =
@@ -97,7 +104,7 @@ class AgentTest {
                         connection.getInputStream(), StandardCharsets.US_ASCII))) {
           assertThat("H" + lines.readLine())
               .matches(
-                  "HEARTBEAT g/a interval=1000ms incarnation=\\d+ payload=load=3 can=moved profile=service");
+                  "HEARTBEAT g/a interval=60000ms incarnation=\\d+ payload=load=3 can=moved profile=service");
           connection.getOutputStream().write("ACK\n".getBytes(StandardCharsets.US_ASCII));
           send("PUT", port, "/v1/beat", "load=4");
           assertThat(lines.readLine()).isEqualTo("HEARTBEAT payload=load=4");
@@ -107,13 +114,12 @@ class AgentTest {
               .isEqualTo("HEARTBEAT payload=" + "x".repeat(54) + "_two_words");
           connection.getOutputStream().write("ACK\n".getBytes(StandardCharsets.US_ASCII));
           shouldListTheLivingFirst(port);
-          assertThat(send("GET", port, "/v1/self", "").body())
-              .contains("\"verdict\":\"ALIVE\"", "\"stale\":false", "\"problem\":\"\"");
+          // An answer is stale if the node has taken a quarter of a second.
+          assertThat(awaitBody(port, "/v1/self", "\"stale\":false"))
+              .contains("\"verdict\":\"ALIVE\"", "\"problem\":\"\"");
           shouldPickAndStream(api, port);
           api.stop(0);
-          while (!send("GET", port, "/v1/peers", "").body().contains("\"stale\":true")) {
-            LockSupport.parkNanos(20_000_000);
-          }
+          awaitBody(port, "/v1/peers", "\"stale\":true");
           shouldListTheLivingFirst(port);
           var leave = new FutureTask<>(() -> send("PUT", port, "/v1/leave", ""));
           new Thread(leave).start();
@@ -148,6 +154,16 @@ class AgentTest {
           .isInstanceOf(IOException.class);
     }
     new ServerSocket(free, 1, InetAddress.getLoopbackAddress()).close();
+  }
+
+  private String awaitBody(int port, String path, String part) throws Exception {
+    while (true) {
+      String body = send("GET", port, path, "").body();
+      if (body.contains(part)) {
+        return body;
+      }
+      LockSupport.parkNanos(20_000_000);
+    }
   }
 
   /** Skips repeats of a failed check, and consumes the first byte of the first beat. */
