@@ -193,10 +193,9 @@ public record Availability(
       if (!isDatedLater && !isRepeat) {
         // No verdict reaches back beyond the one before, even if a wall clock is behind.
         long earliestMillis = last == null ? Long.MIN_VALUE : last.getKey();
-        if (step.knownUntilMillis() != 0) {
-          states.put(
-              Math.max(earliestMillis, Math.min(step.knownUntilMillis(), sinceMillis)),
-              State.UNKNOWN);
+        long knownMillis = knownUntilMillis(step, steps.subList(i + 1, steps.size()));
+        if (knownMillis != 0) {
+          states.put(Math.max(earliestMillis, Math.min(knownMillis, sinceMillis)), State.UNKNOWN);
         }
         states.put(Math.max(earliestMillis, sinceMillis), state);
         if (step.atMillis() < earliestMillis) {
@@ -219,6 +218,24 @@ public record Availability(
             && next.verdict().equals("DEAD")
             && next.sinceMillis() != 0
             && next.sinceMillis() < step.atMillis());
+  }
+
+  /**
+   * Returns until when the verdict before a step is known to have held, or 0. A node that never
+   * heard the client cannot say, but one that repeats its DEAD can.
+   */
+  private static long knownUntilMillis(Step step, List<Step> later) {
+    if (!step.verdict().equals("DEAD")
+        || !step.before().equals("UNKNOWN")
+        || step.sinceMillis() != 0) {
+      return step.knownUntilMillis();
+    }
+    return later.stream()
+        .filter(it -> !it.verdict().equals("SUSPECT"))
+        .findFirst()
+        .filter(it -> it.verdict().equals("DEAD"))
+        .map(it -> it.knownUntilMillis() == 0 ? it.sinceMillis() : it.knownUntilMillis())
+        .orElse(0L);
   }
 
   /**

@@ -107,6 +107,14 @@ class AvailabilityTest {
   }
 
   @Test
+  void shouldNotCountAClientAsUpUntilANodeThatNeverHeardItMissesIt() {
+    assertThat(of(NONE, "0 ALIVE", "50 UNKNOWN>DEAD", "70 UNKNOWN>SUSPECT", "80 DEAD 20 60"))
+        .isEqualTo(new Shares(20, 50, 0, 30, 1, 20.0 / 70));
+    assertThat(of(NONE, "0 ALIVE", "50 UNKNOWN>DEAD", "70 UNKNOWN>SUSPECT", "80 DEAD 0 20"))
+        .isEqualTo(new Shares(20, 50, 0, 30, 1, 20.0 / 70));
+  }
+
+  @Test
   void shouldDateAnOutageFromBeforeANewOwnerListedTheClient() {
     assertThat(of(NONE, "0 ALIVE", "30 SUSPECT", "31 UNKNOWN>ALIVE", "40 DEAD 0 20", "60 ALIVE"))
         .isEqualTo(new Shares(60, 40, 0, 0, 1, 0.6));
