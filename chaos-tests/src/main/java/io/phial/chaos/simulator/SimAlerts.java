@@ -101,7 +101,7 @@ final class SimAlerts implements AlertEvaluator.Port {
       if (!row.isListed() || !evaluator.isEvaluating() || evaluator.isPartial()) {
         continue;
       }
-      if (incident == null) {
+      if (incident == null || row.alert().kind() == Alert.Kind.PHIAL) {
         process.run.history.withdrawListed(NotificationRows.episodeOf(row.alert()));
       } else {
         process.run.history.addListed(
@@ -273,8 +273,9 @@ final class SimAlerts implements AlertEvaluator.Port {
   }
 
   @Override
-  public Future<Optional<Incident>> incident(Alert alert, long foundMillis, long nowMillis) {
-    return process.availability.incident(alert, foundMillis, nowMillis);
+  public Future<Optional<Incident>> incident(
+      Alert alert, long foundMillis, long wellMillis, long nowMillis) {
+    return process.availability.incident(alert, foundMillis, wellMillis, nowMillis);
   }
 
   @Override

@@ -325,7 +325,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
       return;
     }
     for (JsonNode it : answer.path("alerts")) {
-      if (!it.hasNonNull("downMs")) {
+      if (!it.hasNonNull("downMs") || it.path("kind").asText().equals("PHIAL")) {
         history.withdrawListed(it.path("episode").asText());
       } else {
         history.addListed(

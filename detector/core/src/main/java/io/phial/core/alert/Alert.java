@@ -43,9 +43,11 @@ public record Alert(
     Basis basis,
     Ending ending) {
 
-  // The beginnings of keys.
+  /** Begins the key of the alert about a lost node. */
+  public static final String NODE = "node:";
+
+  // The beginnings of other keys.
   static final String GROUP = "group:";
-  static final String NODE = "node:";
   static final String PROBLEM = "problem:";
   static final String BLINDNESS = "blind:";
 

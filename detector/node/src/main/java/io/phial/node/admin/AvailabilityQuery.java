@@ -36,6 +36,11 @@ public final class AvailabilityQuery {
 
   private static final long LOOK_BACK_MILLIS_MAX = TimeUnit.DAYS.toMillis(28);
 
+  /** Less unknown time than this is no part of an incident. No message could say it. */
+  private static final long UNKNOWN_MILLIS_MIN = 1_000;
+
+  private static final int NODE_VERDICTS_MAX = 100;
+
   /** Runs work that is too long for an event loop. */
   public interface Worker {
     /** Returns the result of the work. */
@@ -128,17 +133,36 @@ public final class AvailabilityQuery {
   }
 
   /**
-   * Measures the downtime of the client or group that an alert is about.
+   * Measures the downtime of the client, group or node that an alert is about.
    *
    * @param foundMillis a time at which it was failing, or shortly before
-   * @return nothing if the history shows no downtime since then
+   * @param wellMillis when the alert found it well again, or 0
+   * @return nothing if the history shows neither downtime since then, nor unknown time then
    */
-  public Future<Optional<Incident>> incident(Alert alert, long foundMillis, long nowMillis) {
-    return incident(alert, Math.min(foundMillis, nowMillis), nowMillis, LOOK_BACK_MILLIS);
+  public Future<Optional<Incident>> incident(
+      Alert alert, long foundMillis, long wellMillis, long nowMillis) {
+    return alert.key().startsWith(Alert.NODE)
+        ? absence(alert.subject(), foundMillis, wellMillis)
+        : incident(
+            alert, Math.min(foundMillis, nowMillis), wellMillis, nowMillis, LOOK_BACK_MILLIS);
+  }
+
+  /** A node may be back long before the others learn of its alert, from a node that was away. */
+  private Future<Optional<Incident>> absence(String node, long foundMillis, long wellMillis) {
+    return history
+        .latest("node", node, NODE_VERDICTS_MAX)
+        .map(
+            rows ->
+                rows.stream()
+                    .takeWhile(row -> row.text().state().equals("ALIVE"))
+                    .map(Row::atMillis)
+                    .filter(at -> at > foundMillis && at < wellMillis)
+                    .min(Long::compare)
+                    .map(at -> new Incident(foundMillis, at, at - foundMillis, 1, 0)));
   }
 
   private Future<Optional<Incident>> incident(
-      Alert alert, long foundMillis, long nowMillis, long backMillis) {
+      Alert alert, long foundMillis, long wellMillis, long nowMillis, long backMillis) {
     boolean isGroup = alert.kind() == Alert.Kind.GROUP;
     String subject = alert.subject();
     IdRanges clients = isGroup ? IdRanges.ofPrefixes(List.of(subject)) : IdRanges.of(subject);
@@ -150,26 +174,53 @@ public final class AvailabilityQuery {
                   answer.availability.downtimes().stream()
                       .filter(one -> one.toMillis() > foundMillis)
                       .toList();
+              NavigableMap<Long, Long> unknowns = answer.availability.unknowns();
               if (own.isEmpty()) {
-                return Future.succeededFuture(Optional.empty());
+                long millis = unknownAfter(unknowns, foundMillis, wellMillis);
+                return Future.succeededFuture(
+                    Optional.of(new Incident(foundMillis, foundMillis + millis, 0, 0, millis))
+                        .filter(unknown -> millis > 0));
               }
               Downtime first = own.get(0);
               boolean isCut = first.fromMillis() - fromMillis == first.unknownBeforeMillis();
-              return isCut && backMillis < LOOK_BACK_MILLIS_MAX
-                  ? incident(alert, foundMillis, nowMillis, 16 * backMillis)
-                  : Future.succeededFuture(Optional.of(sum(own)));
+              if (isCut && backMillis < LOOK_BACK_MILLIS_MAX) {
+                return incident(alert, foundMillis, wellMillis, nowMillis, 16 * backMillis);
+              }
+              // An open alert cannot say what is unknown, and a new subject has no time before.
+              long beforeMillis =
+                  wellMillis == 0 || isCut ? 0 : unknownBefore(unknowns, first.fromMillis());
+              long afterMillis =
+                  unknownAfter(unknowns, own.get(own.size() - 1).toMillis(), wellMillis);
+              return Future.succeededFuture(Optional.of(sum(own, beforeMillis, afterMillis)));
             });
   }
 
-  private static Incident sum(List<Downtime> downtimes) {
+  /** Returns the length of the unknown time that ends at a time, or 0. */
+  private static long unknownBefore(NavigableMap<Long, Long> unknowns, long atMillis) {
+    var last = unknowns.lowerEntry(atMillis);
+    long millis = last == null || last.getValue() < atMillis ? 0 : atMillis - last.getKey();
+    return millis < UNKNOWN_MILLIS_MIN ? 0 : millis;
+  }
+
+  /** Returns for how long all is unknown from about one time on, at most until another; or 0. */
+  private static long unknownAfter(
+      NavigableMap<Long, Long> unknowns, long atMillis, long untilMillis) {
+    var next = unknowns.floorEntry(atMillis + UNKNOWN_MILLIS_MIN);
+    long millis = next == null ? 0 : Math.min(next.getValue(), untilMillis) - atMillis;
+    return millis < UNKNOWN_MILLIS_MIN ? 0 : millis;
+  }
+
+  private static Incident sum(List<Downtime> downtimes, long beforeMillis, long afterMillis) {
     Downtime first = downtimes.get(0);
     Downtime last = downtimes.get(downtimes.size() - 1);
     long unknownInLastMillis = last.toMillis() - last.fromMillis() - last.downMillis();
+    long unknownMillis =
+        last.unknownBeforeMillis() - first.unknownBeforeMillis() + unknownInLastMillis;
     return new Incident(
-        first.fromMillis(),
-        last.toMillis(),
+        first.fromMillis() - beforeMillis,
+        last.toMillis() + afterMillis,
         downtimes.stream().mapToLong(Downtime::downMillis).sum(),
         (int) downtimes.stream().filter(Downtime::isOutage).count(),
-        last.unknownBeforeMillis() - first.unknownBeforeMillis() + unknownInLastMillis);
+        beforeMillis + unknownMillis + afterMillis);
   }
 }

@@ -81,7 +81,8 @@ public final class AlertEvaluator {
     Predicate<Alert> muted(List<SavedAlert> rows);
 
     /** See {@link AvailabilityQuery#incident}. */
-    default Future<Optional<Incident>> incident(Alert alert, long foundMillis, long nowMillis) {
+    default Future<Optional<Incident>> incident(
+        Alert alert, long foundMillis, long wellMillis, long nowMillis) {
       return Future.succeededFuture(Optional.empty());
     }
 

@@ -272,8 +272,9 @@ public final class AlertService {
     }
 
     @Override
-    public Future<Optional<Incident>> incident(Alert alert, long foundMillis, long nowMillis) {
-      return availability.incident(alert, foundMillis, nowMillis);
+    public Future<Optional<Incident>> incident(
+        Alert alert, long foundMillis, long wellMillis, long nowMillis) {
+      return availability.incident(alert, foundMillis, wellMillis, nowMillis);
     }
 
     @Override

@@ -39,7 +39,8 @@ final class IncidentDurations {
 
   /** See {@link AlertEvaluator.Port#incident}. */
   interface History {
-    Future<Optional<Incident>> incident(Alert alert, long foundMillis, long nowMillis);
+    Future<Optional<Incident>> incident(
+        Alert alert, long foundMillis, long wellMillis, long nowMillis);
   }
 
   private final History history;
@@ -85,6 +86,7 @@ final class IncidentDurations {
                       history.incident(
                           row.alert(),
                           row.beganAtMillis() + toEpochMillis,
+                          row.steadyAtMillis() == 0 ? 0 : row.steadyAtMillis() + toEpochMillis,
                           nowMillis + toEpochMillis))
               .onSuccess(
                   found ->
@@ -101,7 +103,9 @@ final class IncidentDurations {
 
   private static boolean isMeasured(SavedAlert row) {
     return row.alert().isOpen()
-        && (row.alert().kind() == Alert.Kind.CLIENT || row.alert().kind() == Alert.Kind.GROUP);
+        && (row.alert().kind() == Alert.Kind.CLIENT
+            || row.alert().kind() == Alert.Kind.GROUP
+            || (row.alert().key().startsWith(Alert.NODE) && row.steadyAtMillis() != 0));
   }
 
   private static long episode(SavedAlert row) {

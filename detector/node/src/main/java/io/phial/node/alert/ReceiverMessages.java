@@ -89,7 +89,9 @@ record ReceiverMessages(
         seconds(
             endMillis - (row.beganAtMillis() == 0 ? alert.openedAtMillis() : row.beganAtMillis()));
     Incident incident = row.incident();
-    if (incident == null
+    if (incident != null && incident.downMillis() == 0) {
+      return whole + " (unknown for " + seconds(incident.unknownMillis()) + ")";
+    } else if (incident == null
         || (incident.outages() <= 1 && whole.equals(seconds(incident.downMillis())))) {
       return whole;
     }

@@ -24,12 +24,14 @@ import org.jspecify.annotations.Nullable;
  * @param clients by id
  * @param parts oldest first
  * @param downtimes when the group was down, oldest first
+ * @param unknowns from when until when the group was unknown. Gaps within one state are left out.
  */
 public record Availability(
     Availability.Shares group,
     Map<String, Availability.Shares> clients,
     List<Availability.Part> parts,
-    List<Availability.Downtime> downtimes) {
+    List<Availability.Downtime> downtimes,
+    NavigableMap<Long, Long> unknowns) {
 
   /** The group's lengths in one of several equal parts of the time. The rest is unknown. */
   public record Part(long upMs, long downMs, long leftMs) {}
@@ -118,7 +120,8 @@ public record Availability(
         group.parts.stream()
             .map(part -> new Part(part.of(State.UP), part.of(State.DOWN), part.of(State.LEFT)))
             .toList(),
-        group.downtimes);
+        group.downtimes,
+        group.unknowns);
   }
 
   private static List<Change> changes(Timeline timeline, long fromMillis, long toMillis) {
@@ -271,16 +274,19 @@ public record Availability(
   private static final class Sum {
     final List<Counts> parts;
     final List<Downtime> downtimes = new ArrayList<>();
+    final NavigableMap<Long, Long> unknowns = new TreeMap<>();
     private final Counts millis = new Counts();
     private final UnknownPeriods unknown;
     private final long fromMillis;
     private final long toMillis;
     private boolean isDown;
+    private long knownUntilMillis;
 
     Sum(UnknownPeriods unknown, long fromMillis, long toMillis, int partCount) {
       this.unknown = unknown;
       this.fromMillis = fromMillis;
       this.toMillis = toMillis;
+      knownUntilMillis = fromMillis;
       parts = Stream.generate(Counts::new).limit(partCount).toList();
     }
 
@@ -297,6 +303,7 @@ public record Availability(
         }
         atMillis = endMillis;
       }
+      addKnown(toMillis, toMillis);
       long up = millis.of(State.UP);
       long down = millis.of(State.DOWN);
       return new Shares(
@@ -316,14 +323,22 @@ public record Availability(
           - millis.of(State.LEFT);
     }
 
+    private void addKnown(long firstMillis, long lastMillis) {
+      if (knownUntilMillis < firstMillis) {
+        unknowns.put(knownUntilMillis, firstMillis);
+      }
+      knownUntilMillis = lastMillis;
+    }
+
     private void add(State state, long beginMillis, long endMillis) {
       long knownMillis = unknown.knownMillis(beginMillis, endMillis);
       if (knownMillis == 0 || state == State.UNKNOWN) {
         return;
       }
       State counted = state == State.FAILED ? State.DOWN : state;
+      long firstMillis = unknown.firstKnown(beginMillis);
+      addKnown(firstMillis, unknown.lastKnown(endMillis));
       if (counted == State.DOWN) {
-        long firstMillis = unknown.firstKnown(beginMillis);
         Downtime before =
             isDown
                 ? downtimes.remove(downtimes.size() - 1)
@@ -331,7 +346,7 @@ public record Availability(
         downtimes.add(
             new Downtime(
                 before.fromMillis,
-                unknown.lastKnown(endMillis),
+                knownUntilMillis,
                 before.downMillis + knownMillis,
                 before.isOutage || state == State.DOWN,
                 before.unknownBeforeMillis));

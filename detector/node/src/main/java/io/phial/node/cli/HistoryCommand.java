@@ -248,10 +248,12 @@ final class HistoryCommand extends QueryCommand {
     String whole = length(Math.max(1, millis));
     String down = length(Math.max(1, alert.number("downMs")));
     String outages = alert.number("outages") > 1 ? " in " + alert.text("outages") + " outages" : "";
-    if (!alert.has("downMs") || (outages.isEmpty() && whole.equals(down))) {
+    double unknownMillis = alert.number("unknownMs");
+    if (alert.has("downMs") && alert.number("downMs") == 0) {
+      return whole + " (unknown for " + length(unknownMillis) + ")";
+    } else if (!alert.has("downMs") || (outages.isEmpty() && whole.equals(down))) {
       return whole;
     }
-    double unknownMillis = alert.number("unknownMs");
     String unknown = unknownMillis < 1_000 ? "" : ", unknown for " + length(unknownMillis);
     return whole + " (down for " + down + outages + unknown + ")";
   }

@@ -442,7 +442,7 @@ Alert:
     downMs:
       type: [integer, 'null']
       format: int64
-      description: How much of the time from `since` to `recoveredAt` a client or group was down, as in `Availability`. Null until it has recovered.
+      description: How much of the time from `since` to `recoveredAt` a client, group or node was down, as in `Availability`. Null until it has recovered.
     outages: {type: [integer, 'null'], description: How many outages it had in that time.}
     unknownMs: {type: [integer, 'null'], format: int64, description: How much of that time is unknown.}
     description: {type: string, description: That of its expectation.}

@@ -18,7 +18,7 @@ class IncidentDurationsTest {
   private final List<Long> measuredAt = new ArrayList<>();
   private final IncidentDurations meter =
       new IncidentDurations(
-          (alert, foundMillis, nowMillis) -> {
+          (alert, foundMillis, wellMillis, nowMillis) -> {
             measuredAt.add(nowMillis);
             return Future.succeededFuture(Optional.empty());
           });
@@ -73,7 +73,8 @@ class IncidentDurationsTest {
             alert, List.of(), 0, 12_000, 0, false, 9_000, 0, false, 0, false, false, incident);
     var table = new AlertTable(60_000, false, List.of(row));
 
-    var unanswered = new IncidentDurations((about, found, now) -> Future.failedFuture("busy"));
+    var unanswered =
+        new IncidentDurations((about, found, well, now) -> Future.failedFuture("busy"));
     unanswered.measure(table.rows(), 20_000, 0);
     unanswered.apply(table);
     assertThat(table.rows().get(0).incident()).isEqualTo(incident);

@@ -249,6 +249,7 @@ class QueryCommandsTest {
         {"entries":[
         {"kind":"client","subject":"a","state":"DEAD","since":1000,"at":5000},
         {"kind":"alert","subject":"a","state":"closed","since":1000,"at":9400,"downMs":8300,"outages":1},
+        {"kind":"alert","subject":"c","state":"closed","since":0,"at":60000,"downMs":0,"unknownMs":60000},
         {"kind":"alert","subject":"b","state":"closed","since":0,"at":90000,"downMs":30000,"outages":1,
         "unknownMs":60000}]}
         """;
@@ -257,6 +258,7 @@ class QueryCommandsTest {
     assertThat(phial.output())
         .doesNotContain(" 4s")
         .containsPattern("a +closed +8s ")
+        .containsPattern("c +closed +1m \\(unknown for 1m\\) ")
         .containsPattern("b +closed +1m30s \\(down for 30s, unknown for 1m\\) ");
   }
 

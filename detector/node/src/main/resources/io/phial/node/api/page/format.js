@@ -40,6 +40,7 @@ export function span(exactMs) {
 
 /** The length of an incident, and how much of it was down if that is not all of it. */
 export function incidentLength(ms, { downMs, outages, unknownMs }) {
+  if (downMs === 0) return `${span(ms)} (unknown for ${span(unknownMs)})`;
   if (downMs == null || (outages <= 1 && span(ms) === span(downMs))) return span(ms);
   const several = outages > 1 ? ` in ${outages} outages` : "";
   const unknown = unknownMs >= 1000 ? `, unknown for ${span(unknownMs)}` : "";
