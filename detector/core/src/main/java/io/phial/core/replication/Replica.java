@@ -190,8 +190,7 @@ public final class Replica {
       offered.stream().filter(this::merge).forEach(news::add);
     } else {
       offered.stream().filter(row -> !dropped.contains(row)).forEach(news::add);
-      // Verdicts leave a quarter of the room to the other history.
-      if (unsavedBytes > unsavedBytesMax / 4 * (range.lane() == ReplicationLane.VERDICTS ? 3 : 4)) {
+      if (unsavedBytes > roomOf(range)) {
         dropped.add(range);
         return;
       }
@@ -203,6 +202,17 @@ public final class Replica {
     }
     held.add(range);
     unsaved.add(range);
+  }
+
+  /**
+   * Returns how many unsaved bytes make this node drop a row. Verdicts leave room for the other
+   * history. Those of other nodes give way first, because they can be fetched later.
+   */
+  private long roomOf(SequenceRange range) {
+    if (range.lane() != ReplicationLane.VERDICTS) {
+      return unsavedBytesMax;
+    }
+    return unsavedBytesMax / 4 * (range.stream() == range.lane().stream(random) ? 3 : 1);
   }
 
   private boolean merge(Row row) {
