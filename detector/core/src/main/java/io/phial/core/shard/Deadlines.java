@@ -73,7 +73,16 @@ final class Deadlines {
     boolean isDead = verdict == Verdict.DEAD;
     Job job = clients.jobs().of(row);
     if (job != null) {
-      return blind.postponed(job.deadlineNanos(isDead, clients.silenceNanosMax(row), clock));
+      long dueNanos =
+          blind.postponed(job.deadlineNanos(isDead, clients.silenceNanosMax(row), clock));
+      // If it was due just before a stall, another node has judged it since.
+      long nowNanos = clock.nowNanos();
+      boolean mayBeOutdated =
+          isDead
+              && !blind.equals(none)
+              && dueNanos - nowNanos <= 0
+              && periods.isRejoining(nowNanos);
+      return mayBeOutdated ? blind.postponed(nowNanos) : dueNanos;
     }
 
     long lastNanos = clients.lastArrivalNanos(row);

@@ -82,6 +82,24 @@ class JobTest {
   }
 
   @Test
+  void shouldWaitForTheRunsOfOtherNodesAlthoughTheDeadlineCameEarlier() {
+    succeed(job("j"));
+    f.pass(79 * SECOND);
+    for (int i = 0; i < 2; i++) {
+      f.shard.blind().onLag(SECOND, f.now);
+      f.pass(SECOND);
+    }
+    f.shard.blind().onLag(0, f.now);
+    for (int i = 0; i < 10; i++) {
+      f.shard.blind().onRejoining(f.now);
+      f.pass(SECOND);
+    }
+    assertThat(f.shard.count(Verdict.DEAD)).isZero();
+    f.pass(5 * SECOND);
+    assertThat(f.shard.count(Verdict.DEAD)).isOne();
+  }
+
+  @Test
   void shouldWaitForAReportWhenTheDeadlinePassedDuringAStall() {
     succeed(job("j"));
     f.stall(90 * SECOND);
