@@ -75,7 +75,7 @@ final class Deadlines {
     if (job != null) {
       long dueNanos =
           blind.postponed(job.deadlineNanos(isDead, clients.silenceNanosMax(row), clock));
-      // If it was due just before a stall, another node has judged it since.
+      // If it was due just before a stall, another node may have judged it since.
       long nowNanos = clock.nowNanos();
       boolean mayBeOutdated =
           isDead
