@@ -86,6 +86,12 @@ public final class LoggedProcess implements AutoCloseable {
     return new JsonObject(latest("{\"line\":\"status\"").orElse("{}"));
   }
 
+  /** Says how long the load generator's clients have waited for answers, and for their turn. */
+  public String delays() {
+    return "round trips in ms: %s; beats sent late by: %s"
+        .formatted(status().getValue("roundTripMs"), status().getValue("lateMs"));
+  }
+
   /** Returns a counter of the load generator. */
   public long count(String field) {
     return status().getLong(field, 0L);

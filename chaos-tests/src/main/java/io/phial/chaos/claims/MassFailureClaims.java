@@ -90,6 +90,7 @@ final class MassFailureClaims {
     NodeApi api = cluster.nodes().get(0).api();
     assertTrue(
         Poll.until(LIMIT, () -> api.count("ALIVE").orElse(0) == clients), "not all are ALIVE");
+    claims.note(fleet.delays());
     return fleet;
   }
 

@@ -161,6 +161,7 @@ final class StormClaims {
           "return of all clients", LIMIT, () -> program.count("registrations") >= registrations);
       fleets.get(i).awaitRegistered();
     }
+    fleets.forEach(fleet -> claims.note(fleet.program.delays()));
     String storm = " (" + who + ", one node killed)";
     claims.atMost(
         "time until all reconnect" + storm, millisMax, "ms", System.currentTimeMillis() - killed);

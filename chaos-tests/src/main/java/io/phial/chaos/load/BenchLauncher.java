@@ -25,11 +25,19 @@ public final class BenchLauncher {
     return cluster.startChild("bench", command(HEAP_MEGABYTES, ports, args), lines);
   }
 
-  /** The command line. A datagram client takes about 1.5 kB of heap. */
+  /**
+   * The command line. A datagram client takes about 1.5 kB of heap.
+   *
+   * <p>One thread plays all clients. Among the threads of busy nodes, it would be seconds late, and
+   * the nodes would rightly take that for stalled clients. So it asks for a higher priority. Only
+   * root gets it; for others, {@code nice} warns and runs the command anyway.
+   */
   public static List<String> command(int heapMegabytes, List<Endpoint> ports, List<String> args) {
     List<String> all = new ArrayList<>(List.of("bench", "--abandon", "--nodes"));
     all.add(ports.stream().map(Endpoint::toString).collect(Collectors.joining(",")));
     all.addAll(args);
-    return JavaCommand.of("io.phial.chaos.Main", heapMegabytes, all);
+    List<String> command = new ArrayList<>(List.of("nice", "-n", "-10"));
+    command.addAll(JavaCommand.of("io.phial.chaos.Main", heapMegabytes, all));
+    return command;
   }
 }

@@ -110,7 +110,8 @@ class SecurityClaims {
     for (int i = 0; i < now.size(); i++) {
       long added = now.get(i) - before.get(i);
       if (added != 0) {
-        claims.note("new registrations of " + AttackLab.PROTOCOLS.get(i) + " clients: " + added);
+        String name = AttackLab.PROTOCOLS.get(i);
+        claims.note(added + " new registrations over " + name + "; " + lab.program(name).delays());
       }
       sum += added;
     }
