@@ -150,6 +150,13 @@ public final class BlindTime {
     return false;
   }
 
+  /** Returns whether such a cause has lasted for {@link BlindPeriods#ALERT_AFTER_NANOS}. */
+  public boolean hasLongCauseBesidesTakeover() {
+    return periods.stream()
+        .filter(period -> period.cause() != BlindCause.TAKEOVER)
+        .anyMatch(it -> it.causeEndNanos() - it.fromNanos() >= BlindPeriods.ALERT_AFTER_NANOS);
+  }
+
   /** Returns whether the client may still be beating at a node that this one cannot reach. */
   public boolean mayBeCutOff() {
     for (int i = 0; i < periods.size(); i++) {

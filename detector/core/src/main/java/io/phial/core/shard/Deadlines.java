@@ -350,8 +350,9 @@ final class Deadlines {
       // After a long downtime every deadline has passed, and most clients are about to report.
       return nowNanos - silenceState.period.causeEndNanos() >= FIRST_REPORTS_NANOS;
     }
-    // A healthy client's record is old at a takeover, and its age is no such wait.
-    return nanos - silenceState.unsavedNanos >= BlindPeriods.ALERT_AFTER_NANOS;
+    // A healthy client's record is old at a takeover, and its age alone is no such wait.
+    return nanos - silenceState.unsavedNanos >= BlindPeriods.ALERT_AFTER_NANOS
+        || blindTime(row).hasLongCauseBesidesTakeover();
   }
 
   /** Returns phi at an instant of the present silence. Blind time does not raise it. */

@@ -209,6 +209,17 @@ class BlindPeriodsTest {
   }
 
   @Test
+  void shouldTellOfAClientThatItTookOverAfterALongBlindTime() {
+    int row = restart(timeout(10), 300);
+    f.shard.blind().onStall(f.now - 100 * SECOND, f.now, f.now);
+    f.pass(3 * SECOND);
+    while (f.shard.verdict(row) != DEAD) {
+      assertThat(f.shard.blindness(f.now)).extracting(ProlongedBlindness::postponed).contains(1);
+      f.pass(100 * MILLI);
+    }
+  }
+
+  @Test
   void shouldLetClientsReturnFromALongDowntimeBeforeItTells() {
     restart(timeout(10), 600);
     f.shard.blind().onClusterRestart(0, f.now);
