@@ -126,7 +126,9 @@ final class OwnerActions implements Owner.Actions {
     long atEpochMillis = outputs.epochMillis();
     VerdictEvent event = VerdictEvent.of(change, atEpochMillis, incarnation);
     // A node that is still away may have published a DEAD, which this run ends.
-    boolean isRoutine = change.isRoutine() && !outputs.store().replicatedStore().isCatchingUp();
+    boolean mayLackDead =
+        outputs.store().replicatedStore().isCatchingUp() || loop.shard().blind().isInMinority();
+    boolean isRoutine = change.isRoutine() && !mayLackDead;
     if (!isRoutine) {
       TransitionLogger.log(event);
     }
