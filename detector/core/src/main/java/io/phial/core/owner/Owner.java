@@ -413,7 +413,14 @@ public final class Owner {
     if (needsDate && isNamedService(row)) {
       version(row, nowNanos);
     }
+    int verdictsBefore = verdicts.size();
     Reply reply = reports.apply(delivery, row, mayBeKnown, nowNanos);
+    if (nowNanos - delivery.earliestNanos() > BlindPeriods.LATE_NANOS
+        && verdicts.size() > verdictsBefore
+        && isNamedService(reports.rowOf(report.from()))) {
+      // The report may have waited for an owner, in a time that no node counts as blind.
+      verdicts.add(verdicts.removeLast().unknownSince(delivery.earliestNanos()));
+    }
     if (reply == Status.UNKNOWN && isDurable(report) && mayLackStates(nowNanos)) {
       // "No such client" would confirm a goodbye that the state from another node then undoes.
       reply = Status.NOT_NOW;

@@ -1,6 +1,7 @@
 package io.phial.core.shard;
 
 import io.phial.Verdict;
+import io.phial.common.Nanos;
 import io.phial.core.record.Evidence;
 
 /**
@@ -36,6 +37,12 @@ public record VerdictChange(
    *     or failed check.
    */
   public record Onset(long knownUntilNanos, long sinceNanos) {}
+
+  /** Returns this change, with the previous state known until this instant at most. */
+  public VerdictChange unknownSince(long nanos) {
+    Onset wider = new Onset(Nanos.earlier(nanos, onset.knownUntilNanos), onset.sinceNanos);
+    return new VerdictChange(id, from, to, evidence, before, phi, reason, atNanos, wider);
+  }
 
   /** Returns whether a healthy job has had another good run. Only its history shows that. */
   public boolean isRoutine() {

@@ -444,6 +444,17 @@ class FailureTimingTest {
   }
 
   @Test
+  void shouldNotCountAClientAsUpWhileItsFailureHasWaited() {
+    var client = f.n3.connect(tcp(1));
+    f.everySecond(10, client::beat);
+    long sentNanos = f.now - 5 * SECOND;
+    f.n3.request(new Report.Failure(client.routed.sender(), ""), 5 * SECOND);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertThat(f.lastEvent().change().onset().knownUntilNanos() - sentNanos)
+        .isBetween(-SECOND / 10, SECOND / 10);
+  }
+
+  @Test
   void shouldNotDateAClosedConnectionFromBeforeTheBeatsThatACrashHasLost() {
     var client = f.n3.connect(tcp(1));
     f.pass(1_200);
