@@ -132,14 +132,16 @@ final class AllowedLosses {
     return periods;
   }
 
-  /** The others cannot know that a node which was down has come back behind a partition. */
+  /** The others cannot know that a node which was down or frozen is back behind a partition. */
   static boolean hasLeftBefore(History history, String id, History.Outage partition) {
     return history.outages(partition.beginMillis(), partition.beginMillis()).stream()
         .map(History.Outage::fault)
         .anyMatch(
             it ->
                 Story.isWithMinority(id)
-                    ? (it.kind().isRestart() || it.kind() == NodeFault.Kind.FREEZE)
+                    ? (it.kind().isRestart()
+                            || it.kind() == NodeFault.Kind.FREEZE
+                            || it.kind() == NodeFault.Kind.PAUSES)
                         && it.hits(partition.fault().node())
                     : it.kind().isStop() && !it.hits(partition.fault().node()));
   }

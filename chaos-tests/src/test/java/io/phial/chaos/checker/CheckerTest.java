@@ -201,6 +201,22 @@ class CheckerTest {
     running().partition(1).partial(20, "DEAD").event(35, "ALIVE").breaks(ACCURACY);
   }
 
+  @Test
+  void shouldAskForNoPartialMarkIfTheOtherSideWasFrozenBeforeThePartition() {
+    for (NodeFault.Kind kind : List.of(FREEZE, PAUSES)) {
+      deadBeyondPartition(kind, 1, 2).breaks();
+      deadBeyondPartition(kind, 1, 12).breaks(ACCURACY);
+      deadBeyondPartition(kind, 2, 2).breaks(ACCURACY);
+    }
+  }
+
+  private static Client deadBeyondPartition(NodeFault.Kind kind, int node, int from) {
+    Client client = cutOff(1).event(20, "DEAD").event(35, "ALIVE");
+    NodeFault fault = new NodeFault(kind, node, node, 0, 15_000);
+    client.history.add(new History.Outage(fault, from * 1_000L, 30_000));
+    return client;
+  }
+
   /** A client that is cut off together with this node. Node 0 judges it. */
   private static Client cutOff(int withNode) {
     assertThat(Story.isWithMinority("c7")).isTrue();
