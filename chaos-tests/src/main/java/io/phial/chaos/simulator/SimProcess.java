@@ -492,7 +492,7 @@ final class SimProcess {
               return timer(100 * MILLI);
             })
         .compose(done -> store.stop())
-        .compose(done -> Future.any(clients.whenSaved(), timer(3 * SECOND)))
+        .compose(done -> Future.any(clients.whenSaved().otherwiseEmpty(), timer(3 * SECOND)))
         .onSuccess(done -> end())
         .mapEmpty();
   }

@@ -9,6 +9,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,6 +28,24 @@ class SimCheckTest {
         .setOut(out)
         .setErr(out)
         .execute(("check --sim --duration 90s " + options).split(" "));
+  }
+
+  @Test
+  void shouldEndAStoppingNodeAsSoonAsItsLastWriteHasFailed() {
+    var faults = new Plan.Faults(Set.of(), Set.of(), 1);
+    SimCheck run =
+        new SimCheck(Script.of(new Plan(1, 90_000, 1, faults, Plan.Clients.all(8_000))), 0);
+    List<Long> millis = new ArrayList<>();
+    run.boot(
+        () -> {
+          millis.add(run.nowMillis());
+          run.setDiskFull(0, true);
+          run.stop(0, () -> millis.add(run.nowMillis()));
+        });
+    while (millis.size() < 2) {
+      run.cluster.run(1);
+    }
+    assertThat(millis.get(1) - millis.get(0)).isLessThan(3_000);
   }
 
   /** The list of failing rules would hide a new fault in these mixes, so they do not use it. */
