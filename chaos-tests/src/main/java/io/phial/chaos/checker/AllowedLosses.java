@@ -240,15 +240,20 @@ final class AllowedLosses {
    */
   private static boolean hasKeptBeating(
       History history, String id, long fromMillis, long untilMillis) {
-    List<Long> refusals = history.sentAwayMillis(id);
     long[] answered =
         history.beats(id).stream()
             .mapToLong(History.Beat::answeredMillis)
             .filter(at -> at > fromMillis + UNSAVED_MILLIS && at <= untilMillis)
-            .filter(at -> refusals.stream().noneMatch(it -> it >= at && it <= at + REFUSAL_MILLIS))
+            .filter(at -> !isRefused(history, id, at))
             .toArray();
     return answered.length > 0
         && answered[answered.length - 1] - answered[0] > AllowedDelays.RETURN_MILLIS;
+  }
+
+  /** True if a node has refused the client right after it answered a beat. */
+  static boolean isRefused(History history, String id, long answeredMillis) {
+    return history.sentAwayMillis(id).stream()
+        .anyMatch(at -> at >= answeredMillis && at <= answeredMillis + REFUSAL_MILLIS);
   }
 
   /** Returns the crashes that came before something that happened in a period had to be saved. */

@@ -386,7 +386,8 @@ public final class Checker {
       boolean isSameWait =
           next.action() == Action.RUN && (action == Action.RUN || action == Action.FAILURE);
       boolean isOverruled = action == Action.FAILURE && isConcurrentWithFailure(next);
-      if (next.isAcknowledged() && !isSameWait && !isOverruled) {
+      boolean isRefused = action == Action.GOODBYE && wasRefusedAfterGoodbye(acts.indexOf(next));
+      if (next.isAcknowledged() && !isSameWait && !isOverruled && !isRefused) {
         long crossingMillis = next.action().isBeating() ? crossingMillis(acts.get(index), next) : 0;
         return fromMillis <= next.endMillis() && atMillis <= next.endMillis() + crossingMillis;
       }
@@ -519,6 +520,36 @@ public final class Checker {
         && history.outages(untilMillis - act.step().timing().intervalMillis(), untilMillis).stream()
             .filter(it -> it.beginMillis() <= act.endMillis())
             .anyMatch(it -> it.isRestartOfAll() || wasSentAwayAtLast(nextMillis));
+  }
+
+  /** True if a goodbye may be the last report that the nodes have taken, up to this act. */
+  private boolean mayEndAsLeft(Act act) {
+    return act.action() == Action.GOODBYE
+        || (!mustHold(act) && wasRefusedAfterGoodbye(acts.indexOf(act) - 1));
+  }
+
+  /** True if the nodes refused each beat of a start, so the goodbye before it is all they know. */
+  private boolean wasRefusedAfterGoodbye(int index) {
+    if (index < 1
+        || acts.get(index).action() != Action.START
+        || acts.get(index - 1).action() != Action.GOODBYE) {
+      return false;
+    }
+    long fromMillis = acts.get(index).beginMillis();
+    long untilMillis =
+        acts.stream()
+            .skip(index + 1L)
+            .filter(act -> act.action() == Action.START)
+            .mapToLong(Act::beginMillis)
+            .findFirst()
+            .orElse(NEVER);
+    List<History.Beat> beats =
+        history.beats(id).stream()
+            .filter(beat -> beat.sentMillis() >= fromMillis && beat.sentMillis() < untilMillis)
+            .toList();
+    return !beats.isEmpty()
+        && beats.stream().allMatch(it -> AllowedLosses.isRefused(history, id, it.answeredMillis()))
+        && between(fromMillis, untilMillis, e -> !e.is(LEFT)).isEmpty();
   }
 
   /** True if a node has ended the connection of the client's last acknowledged beat. */
@@ -754,7 +785,8 @@ public final class Checker {
       return;
     }
     boolean isGoodbye = act.action() == Action.GOODBYE;
-    Predicate<Event> isReport = e -> e.is(DEAD) || (isGoodbye && e.is(LEFT));
+    boolean mayBeLeft = mayEndAsLeft(act);
+    Predicate<Event> isReport = e -> e.is(DEAD) || (mayBeLeft && e.is(LEFT));
     List<Event> reports = between(act.beginMillis(), untilMillis, isReport);
     if (reports.isEmpty()) {
       boolean isStillReported =
@@ -876,7 +908,7 @@ public final class Checker {
       return Set.of();
     }
     if (limitMillis(last) < endMillis) {
-      return last.action() == Action.GOODBYE ? Set.of(LEFT, DEAD) : Set.of(DEAD);
+      return mayEndAsLeft(last) ? Set.of(LEFT, DEAD) : Set.of(DEAD);
     }
     if (last.action() == Action.RUN
         || last.step().timing().isCron()

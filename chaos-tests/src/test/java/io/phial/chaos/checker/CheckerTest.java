@@ -262,6 +262,26 @@ class CheckerTest {
   }
 
   @Test
+  void shouldLetALateGoodbyeStandOnlyIfEachBeatOfTheNextStartWasRefused() {
+    startAfterGoodbye(20, 21, 22).event(30, "LEFT").event(50, "LEFT").breaks();
+    startAfterGoodbye(20, 22).event(30, "LEFT").event(50, "LEFT").breaks(ACCURACY, COMPLETENESS);
+    startAfterGoodbye(20, 21, 22)
+        .event(29, "ALIVE")
+        .event(50, "LEFT")
+        .breaks(ACCURACY, COMPLETENESS);
+    startAfterGoodbye(20, 21, 22).breaks(COMPLETENESS);
+  }
+
+  /** A service whose goodbye gets no answer. It starts again, beats three times and crashes. */
+  private static Client startAfterGoodbye(int... refusedAt) {
+    Client client = running().fault(FREEZE, 9, 30).does(10, GOODBYE);
+    for (int at : refusedAt) {
+      client.history.sentAway(ID, at * 1_000L);
+    }
+    return client.starts(20).beats(20, 22).does(23, CRASH);
+  }
+
+  @Test
   void shouldWantAServiceRegisteredIfItsStartIsDurable() {
     assertThat(forgotten(39, CRASH).event(39, "ALIVE").check("not listed").findings())
         .extracting(Finding::rule)
