@@ -592,13 +592,13 @@ public final class Checker {
    * period.
    */
   boolean wasHidden(long fromMillis, long untilMillis) {
-    return between(Long.MIN_VALUE, untilMillis, e -> true).stream()
+    return between(Long.MIN_VALUE, untilMillis, e -> e.is(DEAD)).stream()
         .flatMap(e -> faultThatHid(e).stream())
         .anyMatch(it -> it.endMillis() + BOUND_MILLIS >= fromMillis);
   }
 
   /**
-   * Returns the partition that lay between the client and the judge of a partial DEAD. After a
+   * Returns the partition that lay between the client and the judge of a SUSPECT or DEAD. After a
    * single fault, only the majority may give up on a service. The minority waits, and judges only
    * jobs that it cannot hear.
    */
@@ -609,7 +609,7 @@ public final class Checker {
     return history.outages(atMillis - allowedMillis, atMillis).stream()
         .filter(
             it ->
-                event.is(DEAD)
+                (event.is(SUSPECT) || event.is(DEAD))
                     && liesBetween(it, event)
                     && (event.isPartial() || AllowedLosses.hasLeftBefore(history, id, it)))
         .findFirst();

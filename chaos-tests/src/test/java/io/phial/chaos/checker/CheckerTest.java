@@ -282,6 +282,28 @@ class CheckerTest {
   }
 
   @Test
+  void shouldLetANodeThatCannotKnowOfAGoodbyeSuspectTheService() {
+    for (String verdict : List.of("SUSPECT", "DEAD")) {
+      goodbyeBehindPartition(true).event(20, verdict).event(31, "LEFT").breaks();
+      goodbyeBehindPartition(false).event(20, verdict).event(31, "LEFT").breaks(CONFIRMATIONS);
+    }
+    goodbyeBehindPartition(true)
+        .event(1, 20, "SUSPECT", false, "silent")
+        .event(31, "LEFT")
+        .breaks(CONFIRMATIONS);
+    goodbyeBehindPartition(true).event(20, "ALIVE").event(31, "LEFT").breaks(CONFIRMATIONS);
+  }
+
+  /** The first node is cut off, and the second confirms a goodbye. */
+  private static Client goodbyeBehindPartition(boolean hadOthersLeft) {
+    Client client = running().fault(hadOthersLeft ? NodeFault.Kind.SHRINK : CUT, 5, 12);
+    NodeFault partition = new NodeFault(NodeFault.Kind.PARTITION, 0, 0, 0, 20_000);
+    client.history.add(
+        new History.Outage(partition, 10_000, 30_000, 30_000, History.Extent.SEVERAL));
+    return client.says(15, GOODBYE, 0, ACKNOWLEDGED).partialBy(1, 15, "LEFT");
+  }
+
+  @Test
   void shouldWantAServiceRegisteredIfItsStartIsDurable() {
     assertThat(forgotten(39, CRASH).event(39, "ALIVE").check("not listed").findings())
         .extracting(Finding::rule)
