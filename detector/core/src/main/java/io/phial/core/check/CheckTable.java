@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -279,11 +280,11 @@ public final class CheckTable {
     }
   }
 
-  /** Flushes the failed checks of all probed services. */
-  public void flushProbed() {
+  /** Flushes the failed checks of the services with these ids. */
+  public void flush(Predicate<String> ids) {
     byId.forEach(
         (id, entry) -> {
-          if (clients.isProbed(clients.rowOf(id))) {
+          if (ids.test(id)) {
             flush(id, entry);
           }
         });

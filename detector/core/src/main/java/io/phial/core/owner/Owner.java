@@ -1052,8 +1052,9 @@ public final class Owner {
 
   /** Saves the timings of lost slots, and drops their clients without an event. */
   void release(BitSet lost, long nowNanos) {
-    // This comes before the last save, so that the next owner does not list them again.
-    shard.checks().flushProbed();
+    // The next owner may have a later state without these checks, as after a partition. This comes
+    // before the last save, so that it does not list them again.
+    shard.checks().flush(id -> isIn(lost, id));
     shard.checks().takeUnsaved(changed);
     saveChanges(nowNanos);
     // What is left waits behind the fence. The next owner may have heard more meanwhile.

@@ -181,7 +181,7 @@ public final class Shard {
   public void nodesAway(Set<String> away) {
     if (!away.containsAll(blind().nodesAway())) {
       // Both sides of a partition have called the same sites, and only one state of each will stay.
-      checks().flushProbed();
+      checks().flush(id -> clients.isProbed(rowOf(id)));
     }
     blind().nodesAway(away);
   }

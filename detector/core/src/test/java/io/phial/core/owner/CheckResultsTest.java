@@ -485,9 +485,14 @@ class CheckResultsTest {
     assertThat(f.listedChecks).flatMap(SavedChecks::unflushedMillis).hasSize(2);
   }
 
-  @Test
-  void shouldWriteFailedProbesToTheHistoryOnceWhenTheirSlotMoves() {
-    probe(".x.x.");
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void shouldWriteFailedChecksToTheHistoryOnceWhenTheirSlotMoves(boolean isProbed) {
+    if (isProbed) {
+      probe(".x.x.");
+    } else {
+      ".x.x.".chars().forEach(c -> check(c == 'x', false));
+    }
     var lost = new BitSet();
     lost.set(Slots.slotOf(ID));
     f.n1.owner.release(lost, f.now);
