@@ -135,12 +135,15 @@ final class BeatReportHandler extends ReportHandler {
     ClientSpec spec = shard.pacing().underLoad(declared);
     SessionAllocator.Allocation given = sessions.give(shard, spec);
     ClientSpec named = spec.withSession(given.current(), spec.intervalNanos());
-    boolean isSaved =
-        row != Shard.NONE && named.equals(shard.spec(row)) && !changed.contains(spec.id());
+    boolean isSame = row != Shard.NONE && named.equals(shard.spec(row));
+    boolean isSaved = isSame && !changed.contains(spec.id());
+    // A hello has no counter, and its copy must not undo the durable report that has overtaken it.
+    long statedNanos = precedence.durableReportAgeNanos(spec.id(), nowNanos);
+    boolean isCopy = isSame && statedNanos >= 0 && statedNanos < REGISTRATION_NANOS_MAX;
     Reply.Refused full =
         given.session() == 0
             ? SLOT_FULL
-            : senders.register(named, register.caller(), mayBeKnown, nowNanos);
+            : isCopy ? null : senders.register(named, register.caller(), mayBeKnown, nowNanos);
     if (full != null) {
       return full;
     } else if (isSaved) {

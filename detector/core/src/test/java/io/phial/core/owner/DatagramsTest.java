@@ -11,6 +11,7 @@ import static io.phial.core.owner.ClusterFixture.udp;
 import static io.phial.core.report.Reply.APPLIED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Verdict;
 import io.phial.core.owner.ClusterFixture.Store;
 import io.phial.core.placement.Slots;
 import io.phial.core.report.Reply.Status;
@@ -22,6 +23,7 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the sessions of datagram clients, across restarts and takeovers. */
@@ -101,6 +103,17 @@ class DatagramsTest {
     assertThat(f.verdicts()).containsExactly(ALIVE);
     f.pass(10_000);
     assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 1, ALIVE", "0, 2, DEAD", "2000, 1, DEAD"})
+  void shouldEndASilenceWithAnyHelloButACopy(int afterMillis, int incarnation, Verdict end) {
+    int session = f.n3.register(udp(1));
+    assertThat(f.n3.quiet(session, 1, 60_000)).containsExactly(APPLIED);
+    f.pass(afterMillis);
+    f.n3.register(udp(incarnation));
+    f.pass(30_000);
+    assertThat(f.verdict()).isEqualTo(end);
   }
 
   @Test
