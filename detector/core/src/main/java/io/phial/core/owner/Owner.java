@@ -151,6 +151,9 @@ public final class Owner {
     /** Returns what the facts say about a job, or null if they know of none. */
     @Nullable ClientRecord takeJob(String id);
 
+    /** Returns how far the time of day has stepped forward since a job's record was written. */
+    long clockStepMillis(String id);
+
     /** Calls {@link Shard#register} within the quotas, or returns why not. */
     Reply.@Nullable Refused register(
         ClientSpec spec, Caller caller, boolean mayBeKnown, long nowNanos);
@@ -1134,9 +1137,12 @@ public final class Owner {
         removeState(row);
         drop(row);
       }
-      if (restore(record, returnNanos, nowNanos) == Shard.NONE
-          && record.verdict() == Verdict.DEAD) {
+      long stepMillis = actions.clockStepMillis(id);
+      row = restore(record, stepMillis, returnNanos, nowNanos);
+      if (row == Shard.NONE && record.verdict() == Verdict.DEAD) {
         actions.onJobEvicted(id);
+      } else if (row != Shard.NONE && stepMillis != 0) {
+        shard.onClockStep(row, stepMillis);
       }
       saveChanges(nowNanos);
     }
@@ -1249,7 +1255,7 @@ public final class Owner {
           ServiceTiming.merge(own, Objects.requireNonNullElse(timing, own))
               .afterClockStep(actions.epochMillisAt(nowNanos) - actions.clockAt(nowNanos) / 1_000);
     }
-    int row = restore(latest == null ? record : latest.applyTo(record), returnNanos, nowNanos);
+    int row = restore(latest == null ? record : latest.applyTo(record), 0, returnNanos, nowNanos);
     if (row == Shard.NONE) {
       if (record.verdict() != Verdict.LEFT) {
         actions.onNoRoom(record.spec().id());
@@ -1282,10 +1288,17 @@ public final class Owner {
     }
   }
 
-  /** Registers a client, and returns its row unless the shard is full. */
+  /**
+   * Registers a client, and returns its row unless the shard is full.
+   *
+   * @param stepMillis how far the record's clock is behind the time of day
+   */
   private int restore(
-      ClientRecord record, ToLongFunction<ClientRecord> returnNanos, long nowNanos) {
-    long epochMillis = actions.epochMillisAt(nowNanos);
+      ClientRecord record,
+      long stepMillis,
+      ToLongFunction<ClientRecord> returnNanos,
+      long nowNanos) {
+    long epochMillis = actions.epochMillisAt(nowNanos) - stepMillis;
     isRestoring = true;
     // Round down, so that no job ends early.
     int row = shard.restore(record, returnNanos.applyAsLong(record), nowNanos, epochMillis - 1);

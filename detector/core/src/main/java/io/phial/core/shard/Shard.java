@@ -652,7 +652,10 @@ public final class Shard {
     return had;
   }
 
-  private void onClockStep(int row, long stepMillis) {
+  /**
+   * Moves a job's schedule to a wall clock that has stepped, and notes the deadline that it had.
+   */
+  public void onClockStep(int row, long stepMillis) {
     Job job = Objects.requireNonNull(clients.jobs().of(row));
     if (job.deadlineBeforeJumpMillis() == 0 && job.hasDeadline()) {
       job.onClockJump(

@@ -100,6 +100,9 @@ final class ClusterFixture {
   /** How wrong the time of day is for the nodes that start from now on. */
   long clockErrorMillis;
 
+  /** How far the time of day has stepped since the records of the jobs were written. */
+  long jobsStepMillis;
+
   final Map<String, ClientRecord> records = new TreeMap<>();
 
   /** The facts about jobs. All nodes have them at once. */
@@ -667,6 +670,11 @@ final class ClusterFixture {
     @Override
     public @Nullable ClientRecord takeJob(String client) {
       return jobs.get(client);
+    }
+
+    @Override
+    public long clockStepMillis(String client) {
+      return jobsStepMillis;
     }
 
     @Override

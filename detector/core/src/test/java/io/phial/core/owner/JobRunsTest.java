@@ -495,6 +495,24 @@ class JobRunsTest {
   }
 
   @Test
+  void shouldReadARecordByTheClockThatWroteIt() {
+    f.n3.request(ClusterFixture.success());
+    f.jobsStepMillis = 86_400_000;
+    long ranMillis = f.n1.epochMillisAt(f.now) - 5_000;
+    ClientSpec job = f.jobs.get(ID).spec();
+    f.receive(new ClientRecord(job, "n3", ALIVE, ranMillis - f.jobsStepMillis, new byte[0]));
+    f.jobsStepMillis = 0;
+
+    assertThat(f.jobs.get(ID).lastSeenEpochMillis()).isCloseTo(ranMillis, within(50L));
+    // If the nodes have slept instead, an alert must say that a run was not watched.
+    assertThat(f.jobs.get(ID).unwatchedEpochMillis()).isPositive().isLessThan(ranMillis);
+    f.pass(24_000);
+    assertThat(f.verdict()).isNotEqualTo(DEAD);
+    f.pass(2_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
   void shouldMissAFirstRunThatWasDueBeforeTheSavedRecordCameBack() {
     f.pass(90_000);
     expectFor(1, Map.of(ID, SOON));

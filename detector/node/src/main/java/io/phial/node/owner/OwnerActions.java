@@ -216,6 +216,11 @@ final class OwnerActions implements Owner.Actions {
     return outputs.store().jobs().take(id);
   }
 
+  @Override
+  public long clockStepMillis(String id) {
+    return outputs.store().jobs().clockStepMillis(id);
+  }
+
   /** Each change of a client's names is saved, so that is when they are counted. */
   private void charge(ClientSpec spec) {
     int row = loop.shard().rowOf(spec.id());

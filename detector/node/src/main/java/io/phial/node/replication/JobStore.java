@@ -4,6 +4,7 @@ import static io.phial.common.Nanos.MILLI;
 
 import io.phial.Verdict;
 import io.phial.core.PayloadText;
+import io.phial.core.clock.MajorityWallClock;
 import io.phial.core.owner.JobReport;
 import io.phial.core.placement.Slots;
 import io.phial.core.record.ClientRecord;
@@ -160,6 +161,21 @@ public final class JobStore {
       known.put(id, Known.of(record));
     }
     return record;
+  }
+
+  /**
+   * Returns how far the time of day has stepped forward since a job's record was written, or 0. The
+   * logical clock does not step with it. It dates the job's last report, which came before the
+   * write, so the result is never too large.
+   */
+  public long clockStepMillis(String id) {
+    Row job = replicatedStore.present(JOB, id);
+    if (job == null) {
+      return 0;
+    }
+    long ageMillis = (replicatedStore.clock() - job.clock()) / 1_000;
+    long stepMillis = replicatedStore.epochMillis() - job.atMillis() - ageMillis;
+    return stepMillis > MajorityWallClock.APART_MILLIS_MAX ? stepMillis : 0;
   }
 
   /**

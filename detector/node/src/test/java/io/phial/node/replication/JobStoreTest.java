@@ -2,6 +2,7 @@ package io.phial.node.replication;
 
 import static io.phial.common.Nanos.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import io.phial.Verdict;
 import io.phial.core.owner.JobReport;
@@ -122,5 +123,15 @@ final class JobStoreTest {
     stores.pass(1_000);
 
     assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(Verdict.DEAD);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 0", "-86400000, 0", "86400000, 86400000"})
+  void shouldMeasureOnlyAStepForwardSinceAJobWasSaved(long aheadMillis, long stepMillis) {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.forEach(node -> node.aheadMillis = aheadMillis);
+    stores.pass(60_000);
+
+    assertThat(facts.get(1).clockStepMillis("backup")).isCloseTo(stepMillis, within(100L));
   }
 }
