@@ -102,7 +102,8 @@ final class AllowedLosses {
                     || history.outages(it.beginMillis(), it.endMillis()).size() > 1)
         // Nodes that cannot compare their clocks keep the time that they have agreed on.
         .flatMap(it -> history.outages(it.beginMillis(), it.endMillis()).stream())
-        .anyMatch(it -> it.overlaps(fromMillis, untilMillis));
+        // They try again once a second.
+        .anyMatch(it -> it.overlaps(fromMillis - 1_000, untilMillis));
   }
 
   /**
