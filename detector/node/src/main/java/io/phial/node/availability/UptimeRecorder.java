@@ -52,6 +52,9 @@ public final class UptimeRecorder {
   /** Shards report once a second, so shorter blind times and shorter pauses in one are noise. */
   private static final long BLIND_MILLIS_MIN = 3_000;
 
+  /** A proof names a blind time this long after it began, at the latest. */
+  private static final long NAMED_MILLIS = BLIND_MILLIS_MIN + 2 * TICK_MILLIS;
+
   /** A blind time that goes on is written again when its length has doubled, within these. */
   private static final long REPEAT_MILLIS_MIN = 30_000;
 
@@ -131,10 +134,21 @@ public final class UptimeRecorder {
         atMillis = Math.min(atMillis, replicatedStore.epochMillis());
       }
       append(row(last.text().subject(), CRASHED, details(since, reason), atMillis));
+      // A restart is blind from before its first proof, and may have had no time to say so.
+      boolean wasRestarting =
+          atMillis - since < NAMED_MILLIS
+              && latest.stream()
+                  .anyMatch(
+                      it ->
+                          PROOFS.contains(it.text().state())
+                              && !Objects.equals(since, sinceMillis(it)));
       for (BlindCause cause : BlindCause.values()) {
         Long fromMillis =
             RowJsonParser.read(
                 last, it -> it.getJsonObject(BLIND, JsonObject.of()).getLong(cause.name()));
+        if (fromMillis == null && cause == BlindCause.IMPAIRED && wasRestarting) {
+          fromMillis = since - 1;
+        }
         if (fromMillis != null) {
           append(row(last.text().subject(), BLIND, details(cause, fromMillis, since), atMillis));
         }

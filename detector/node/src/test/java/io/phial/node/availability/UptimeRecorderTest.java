@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class UptimeRecorderTest {
@@ -41,6 +42,30 @@ class UptimeRecorderTest {
         .containsExactly(
             new UnknownPeriods.Gap(
                 startMillis, startMillis + blindSeconds * 1_000, UnknownPeriods.Cause.BLIND));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3000, 0", "6000, 6000"})
+  void shouldNotCountANodeThatCrashesBeforeItCanNameTheBlindTimeOfARestart(
+      long ranMillis, long knownMillis) {
+    var stores = new ReplicatedStoresFixture();
+    ReplicatedStore store = stores.node("n1").start().replicatedStore;
+    List<Row> latest = new ArrayList<>();
+    store.listen(rows -> rows.forEach(row -> latest.add(0, row)));
+    var previous = new UptimeRecorder(store, "n1", List::of);
+    previous.start();
+    previous.stop();
+    stores.pass(10_000);
+    long startMillis = store.epochMillis();
+    new UptimeRecorder(store, "n1", List::of).start();
+    stores.pass(ranMillis);
+    long crashMillis = store.epochMillis();
+
+    new UptimeRecorder(store, "n1", List::of).onPrevious(List.copyOf(latest), crashMillis);
+    stores.pass(500);
+
+    var unknown = new UnknownPeriods(latest, startMillis, crashMillis, 0);
+    assertThat(unknown.knownMillis(startMillis, crashMillis)).isEqualTo(knownMillis);
   }
 
   @Test
