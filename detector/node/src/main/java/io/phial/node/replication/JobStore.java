@@ -227,7 +227,7 @@ public final class JobStore {
       // The partition has healed, so this success follows any failure that is still on its way.
       rows.add(writeFailure(record, Row.REMOVED, "{}"));
     } else if (isLatest || isRetired || !isListed) {
-      rows.addAll(replicatedStore.remove(FAILURE, id, ""));
+      rows.addAll(endFailure(record));
     }
     if (isRetired) {
       replicatedStore.remove(UNALERTED, id, "");
@@ -257,6 +257,23 @@ public final class JobStore {
         new Row.Text(FAILURE, record.spec().id(), state, details),
         generation,
         replicatedStore.clock());
+  }
+
+  /**
+   * Another owner may have the same report, and date it a little later. So this also ends such a
+   * failure, if it came clearly before the record's report.
+   */
+  private List<Row> endFailure(ClientRecord record) {
+    String id = record.spec().id();
+    Row failure = replicatedStore.fact(FAILURE, id);
+    if (failure == null || failure.isRemoval()) {
+      return Stream.ofNullable(failure).toList();
+    }
+    long roundingMicros = 1_000 * ROUNDING_MILLIS;
+    long leadMicros = clockOfReport(record) - roundingMicros - failure.generation();
+    long generation = failure.generation() + Math.max(0, Math.min(leadMicros, roundingMicros));
+    var text = new Row.Text(FAILURE, id, Row.REMOVED, "{}");
+    return List.of(replicatedStore.write(text, generation, replicatedStore.clock()));
   }
 
   private long clockOfReport(ClientRecord record) {

@@ -94,6 +94,22 @@ final class JobStoreTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"5, 10000, ALIVE", "2000, 10000, DEAD", "300, 500, DEAD"})
+  void shouldEndACopyOfAFailureThatAnotherNodeDatedALittleLater(
+      long copyMillis, long successMillis, Verdict end) {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.get(1).isCutOff = true;
+    stores.pass(15_000);
+    facts.get(0).save(reported(Verdict.DEAD, successMillis), run(Step.FAILURE));
+    facts.get(1).save(reported(Verdict.DEAD, successMillis - copyMillis), run(Step.FAILURE));
+    facts.get(0).save(reported(Verdict.ALIVE, 0), run(Step.SUCCESS));
+    nodes.get(1).isCutOff = false;
+    stores.pass(30_000);
+
+    assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(end);
+  }
+
+  @ParameterizedTest
   @CsvSource({"true, ALIVE", "false, DEAD"})
   void shouldLetASuccessEndAnUnknownFailureOnlyOnceTheNodesHaveMet(boolean haveMet, Verdict end) {
     List<JobStore> facts = threeNodesWithAJob();
