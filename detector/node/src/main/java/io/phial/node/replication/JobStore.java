@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>The fact {@code job} is its record. Only a report moves its clock to the present. So the
  *       latest run supersedes any verdict that another node has drawn from an earlier one, and "has
  *       not run yet" supersedes nothing. Its generation counts how often it was retired.
- *   <li>The fact {@code failure} lasts until a node that knows of it gets a success. So if the
- *       order of two runs is unknown, the failure wins.
+ *   <li>The fact {@code failure} lasts until a success reaches a node that knows of it, or that has
+ *       started since. So if the order of two runs is unknown, the failure wins.
  *   <li>The fact {@code unalerted} lasts from a failed run until an alert has it, even if the next
  *       run succeeds.
  * </ul>
@@ -81,6 +81,9 @@ public final class JobStore {
   /** The jobs that were known, until another node changed them. */
   private final Set<String> outdated = ConcurrentHashMap.newKeySet();
 
+  /** The clock of each job's last success, while this node may lack the failures of others. */
+  private final Map<String, Long> successClocks = new ConcurrentHashMap<>();
+
   private final long retentionMillis;
 
   /**
@@ -102,6 +105,10 @@ public final class JobStore {
                   .map(row -> row.text().subject())
                   .distinct()
                   .toList();
+          ids.forEach(this::endFailureFromBeforeStart);
+          if (!replicatedStore.mayLackStates()) {
+            successClocks.clear();
+          }
           if (!ids.isEmpty()) {
             ids.stream().filter(known::containsKey).forEach(outdated::add);
             ids.forEach(known::remove);
@@ -219,6 +226,9 @@ public final class JobStore {
     List<Row> rows = new ArrayList<>();
     JobReport end = reports.stream().filter(JobReport::isEnd).reduce((a, b) -> b).orElse(null);
     boolean isLatest = end != null && clock >= nextClock - step;
+    if (end != null && end.step() == Step.SUCCESS && replicatedStore.mayLackStates()) {
+      successClocks.put(id, clockOfReport(record));
+    }
     if (end != null && end.step() == Step.FAILURE && !isRetired) {
       rows.add(writeFailure(record, "", details));
     } else if (isLatest
@@ -276,6 +286,22 @@ public final class JobStore {
     return List.of(replicatedStore.write(text, generation, replicatedStore.clock()));
   }
 
+  /**
+   * Ends a failure that arrives after the success that followed it. The clocks alone cannot tell
+   * that, because this node may have started with a wrong one. A row's age needs no wall clock.
+   */
+  private void endFailureFromBeforeStart(String id) {
+    Long successClock = successClocks.get(id);
+    Row failure = replicatedStore.present(FAILURE, id);
+    if (successClock != null
+        && failure != null
+        && replicatedStore.millisBeforeStart(failure) > 0
+        && successClock - failure.generation() > 1_000 * ROUNDING_MILLIS) {
+      var text = new Row.Text(FAILURE, id, Row.REMOVED, "{}");
+      replicatedStore.write(text, failure.generation(), replicatedStore.clock());
+    }
+  }
+
   private long clockOfReport(ClientRecord record) {
     long statedMillis = record.statedEpochMillis();
     return replicatedStore.clock()
@@ -287,6 +313,7 @@ public final class JobStore {
   /** Forgets a job that a full node has dropped. */
   public void remove(String id) {
     known.remove(id);
+    successClocks.remove(id);
     replicatedStore.remove(FAILURE, id, "");
     replicatedStore.remove(JOB, id, "");
   }

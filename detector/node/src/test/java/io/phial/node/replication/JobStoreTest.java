@@ -125,6 +125,35 @@ final class JobStoreTest {
     assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(end);
   }
 
+  @ParameterizedTest
+  @CsvSource({"true, 0, 0, ALIVE", "true, 0, 20000, DEAD", "false, 60000, 0, DEAD"})
+  void shouldLetASuccessEndAnUnknownFailureFromBeforeItsNodeStarted(
+      boolean failsFirst, long aheadMillis, long waitedMillis, Verdict end) {
+    JobStore other = threeNodesWithAJob().get(0);
+    stores.destroy("n2");
+    stores.pass(30_000);
+    if (failsFirst) {
+      other.save(reported(Verdict.DEAD, 0), run(Step.FAILURE));
+    }
+    stores.pass(10_000);
+    var empty = stores.node("n2", aheadMillis);
+    var started = new JobStore(empty.replicatedStore, 60 * SECOND, ids -> {});
+    empty.hasSeeds = true;
+    empty.isCutOff = true;
+    empty.start();
+    started.save(reported(Verdict.ALIVE, waitedMillis - aheadMillis), run(Step.SUCCESS));
+    stores.pass(5_000);
+    if (!failsFirst) {
+      other.save(reported(Verdict.DEAD, 0), run(Step.FAILURE));
+    }
+    empty.isCutOff = false;
+    stores.pass(30_000);
+
+    assertThat(List.of(other, started))
+        .extracting(it -> it.take("backup").verdict())
+        .containsOnly(end);
+  }
+
   @Test
   void shouldNotLetASuccessThatHasWaitedEndALaterFailure() {
     List<JobStore> facts = threeNodesWithAJob();
