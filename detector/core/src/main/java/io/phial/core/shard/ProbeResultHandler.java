@@ -133,11 +133,10 @@ public final class ProbeResultHandler {
   /** A result that differs from the last one may have been true ever since the calls stopped. */
   private long gapNanos(int row, long beganNanos) {
     // A record may be much older than the last call of the previous owner, above all a DEAD one.
-    long lostNanos = judge.verdict(row).isOver() ? 0 : LOST_RESULTS_NANOS_MAX;
     long fromNanos =
         Nanos.later(
             clients.lastArrivalNanos(row) + clients.intervalNanos(row),
-            judge.blind().startBefore(beganNanos) - lostNanos);
+            judge.blind().startBefore(beganNanos) - LOST_RESULTS_NANOS_MAX);
     return Math.max(0, beganNanos - fromNanos);
   }
 

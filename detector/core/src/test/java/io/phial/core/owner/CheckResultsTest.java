@@ -238,6 +238,20 @@ class CheckResultsTest {
     assertThat((last().onset().knownUntilNanos() - missedNanos) / MILLI).isBetween(-3_000L, 20L);
   }
 
+  @ParameterizedTest
+  @CsvSource({"4, 0", "40, 10000"})
+  void shouldNotCountATargetAsDownWhileItsLastOwnerHadNoResult(int failures, long earlyMillisMax) {
+    probe("." + "x".repeat(failures));
+    long missedNanos = f.now + SECOND;
+    f.pass(4_000);
+    f.kill(f.n1);
+    probe(".");
+
+    assertThat(f.verdicts()).containsExactly(ALIVE, DEAD, ALIVE);
+    assertThat((missedNanos - last().onset().knownUntilNanos()) / MILLI)
+        .isBetween(-20L, earlyMillisMax + 1_020);
+  }
+
   @Test
   void shouldNotClaimToKnowWhenAClientCameBackWhileItsOwnerWasBlind() {
     check(false, false);
