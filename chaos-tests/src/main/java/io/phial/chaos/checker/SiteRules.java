@@ -87,16 +87,12 @@ final class SiteRules {
   private static boolean hasCause(History history, Site site, long atMillis) {
     long runMillis = (Site.FAILURES + 1) * site.intervalMillis();
     List<Outage> faults = history.outages(atMillis - runMillis, atMillis);
-    List<Check> checks = checks(history, site, 0, atMillis + RESULT_MILLIS);
-    if (isCalm(history, atMillis - runMillis, atMillis)) {
-      // The next call may begin as the last one ends.
-      return Stream.of(
-              checks, checks.stream().filter(it -> it.atMillis < atMillis - RESULT_MILLIS).toList())
-          .anyMatch(
-              all ->
-                  all.size() >= Site.FAILURES
-                      && all.subList(all.size() - Site.FAILURES, all.size()).stream()
-                          .allMatch(Check::hasFailed));
+    // The next call may begin as the last one ends.
+    boolean isInARow =
+        endsInDeath(checks(history, site, 0, atMillis + RESULT_MILLIS))
+            || endsInDeath(checks(history, site, 0, atMillis - RESULT_MILLIS));
+    if (isInARow || isCalm(history, atMillis - runMillis, atMillis)) {
+      return isInARow;
     }
     long fromMillis = faults.stream().mapToLong(Outage::beginMillis).reduce(atMillis, Math::min);
     if (faults.stream().anyMatch(it -> it.is(NodeFault.Kind.FULL_DISK))) {
@@ -105,6 +101,11 @@ final class SiteRules {
     }
     return has(site, Trouble.BLOCKED, fromMillis, atMillis)
         || failures(history, site, fromMillis - 2 * runMillis, atMillis) >= Site.FAILURES;
+  }
+
+  private static boolean endsInDeath(List<Check> checks) {
+    int first = checks.size() - Site.FAILURES;
+    return first >= 0 && checks.stream().skip(first).allMatch(Check::hasFailed);
   }
 
   private static long failures(History history, Site site, long fromMillis, long untilMillis) {
