@@ -13,6 +13,7 @@ import io.phial.chaos.checker.Site.Trouble;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -154,7 +155,12 @@ final class SiteRules {
     // While two owners call a site, each has only some of its checks.
     int count = isCalm(history, 0, untilMillis) ? WINDOW : 2 * WINDOW;
     long sinceMillis = before.size() > count ? before.get(before.size() - count).atMillis : 0;
+    List<Check> checks = checks(history, site, sinceMillis, untilMillis);
     return failures(history, site, sinceMillis, untilMillis) >= WINDOW_FAILURES
+        // An owner that loses the site just after a stall never publishes its DEAD.
+        || (site.isProbed()
+            && IntStream.rangeClosed(0, checks.size())
+                .anyMatch(end -> endsInDeath(checks.subList(0, end))))
         || (site.isProbed()
             && deaths(history, site)
                 .anyMatch(it -> it.atMillis() >= sinceMillis && it.atMillis() <= untilMillis));

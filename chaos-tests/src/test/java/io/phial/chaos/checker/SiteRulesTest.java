@@ -28,6 +28,15 @@ final class SiteRulesTest {
         .isEqualTo(isRight ? List.of() : List.of(Rule.ACCURACY));
   }
 
+  @ParameterizedTest
+  @CsvSource({"..xxx----xx-..., true", "..xxx----.x-..., false", "..xxx-----------xx, false"})
+  void shouldAcceptAnAlertAfterFourFailuresEvenIfTheDeadIsLost(String calls, boolean isRight) {
+    play(calls);
+    freeze(4_500, 9_000);
+
+    assertThat(SiteRules.mayHaveFailed(history, SITE, 5_000, 15_000)).isEqualTo(isRight);
+  }
+
   private void play(String calls) {
     history.add(SITE);
     for (int i = 0; i < calls.length(); i++) {
