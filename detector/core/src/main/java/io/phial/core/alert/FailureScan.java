@@ -171,7 +171,9 @@ public final class FailureScan {
     boolean isApart = state == Health.RUN_FAILED || health.expected().clients().contains(id);
     // A member that is simply gone may have been replaced. Its group's minimum tells.
     boolean isLeftToGroup = isManaged || (state == Health.DEAD && health.isOrDiedAsMember(id));
-    if (watched.contains(id) || (isLeftToGroup && !isApart)) {
+    if (watched.contains(id)
+        || (isLeftToGroup && !isApart)
+        || shard.isDeadByOldRecord(row, nowNanos)) {
       return;
     }
     if (!isApart && isPod(row, id) && failsToStart(id, state)) {

@@ -90,6 +90,7 @@ public final class BlindPeriods {
   private long minorityNanos;
   private long rejoinedNanos;
   private long nodeLeftNanos;
+  private long outdatedSinceNanos;
   private long tickNanos;
   private long stalledCloseNanos;
   private boolean isMassFailure;
@@ -314,7 +315,13 @@ public final class BlindPeriods {
   public void loading(boolean value, boolean mayBeOutdated, long nowNanos) {
     continueStates(nowNanos);
     isLoading = value;
+    outdatedSinceNanos = areRecordsOutdated ? outdatedSinceNanos : nowNanos;
     areRecordsOutdated = mayBeOutdated;
+  }
+
+  /** Returns whether later records may be on their way, and that is not worth an alert yet. */
+  public boolean awaitsLaterRecords(long nowNanos) {
+    return areRecordsOutdated && nowNanos - outdatedSinceNanos < ALERT_AFTER_NANOS;
   }
 
   /** Sets whether other nodes may know of runs that this one has missed. */

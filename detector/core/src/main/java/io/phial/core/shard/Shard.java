@@ -418,6 +418,14 @@ public final class Shard {
     }
   }
 
+  /** Returns whether a service is DEAD only by a record that another node may yet replace. */
+  public boolean isDeadByOldRecord(int row, long nowNanos) {
+    return blind.awaitsLaterRecords(nowNanos)
+        && verdict(row) == Verdict.DEAD
+        && clients.is(row, RowFlags.UNHEARD)
+        && !judge.isJob(row);
+  }
+
   /** Says that some node still has a connection of the client, so only its silence counts. */
   public void onStillConnected(int row, long nowNanos) {
     storage.check(row);

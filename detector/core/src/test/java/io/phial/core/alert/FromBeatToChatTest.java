@@ -15,6 +15,7 @@ import io.phial.core.alert.NotificationScheduler.Update;
 import io.phial.core.health.ExpectedSet;
 import io.phial.core.health.Health;
 import io.phial.core.health.HealthEvaluator;
+import io.phial.core.record.ClientRecord;
 import io.phial.core.record.LastVerdict;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
@@ -212,6 +213,21 @@ class FromBeatToChatTest {
     managed.put(
         "shop/web",
         new HealthSurvey.Managed("controller", fault, 1, false, "", -1, List.of(), 120_000));
+  }
+
+  @Test
+  void shouldNotAlertFromAnOldDiskWhileLaterRecordsMayArrive() {
+    start("a");
+    fail("a", "disk on fire");
+    ClientRecord dead = shard.record(shard.rowOf("a"), "n1", nowNanos, nowMillis());
+    shard.drop(shard.rowOf("a"));
+    shard.blind().loading(true, true, nowNanos);
+    shard.restore(dead, SECOND, nowNanos, nowMillis());
+    pass(40);
+    assertThat(heard).isEmpty();
+
+    pass(90);
+    assertThat(heard).extracting(it -> it.alert().subject()).contains("a");
   }
 
   @Test
