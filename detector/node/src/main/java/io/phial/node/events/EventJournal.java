@@ -138,6 +138,7 @@ public final class EventJournal {
   private long overwrittenClock;
 
   private long overwritten;
+  private boolean isPastUnread;
 
   /** Creates an empty journal that keeps this many events, 1 or more. */
   public EventJournal(int capacity) {
@@ -166,6 +167,11 @@ public final class EventJournal {
       early.clear();
     }
     listeners.forEach(Runnable::run);
+  }
+
+  /** Notes that the disk did not give the events from before this process. */
+  synchronized void onPastUnread() {
+    isPastUnread = true;
   }
 
   /** Adds events that have just reached this node. */
@@ -289,7 +295,7 @@ public final class EventJournal {
   public synchronized Start after(String lastId) {
     Matcher id = ID.matcher(lastId);
     if (!id.matches()) {
-      return new Start(oldest, lastId.equals("0") ? overwritten : Start.UNKNOWN);
+      return new Start(oldest, lastId.equals("0") && !isPastUnread ? overwritten : Start.UNKNOWN);
     }
     long told = Long.parseLong(id.group(3), RADIX);
     if (journalId.equals(id.group(2)) && told < position) {

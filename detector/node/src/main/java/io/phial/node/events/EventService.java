@@ -39,8 +39,11 @@ public final class EventService {
   private static final long TICK_MILLIS = 1_000;
   private static final long LOAD_RETRY_MILLIS = 20;
 
-  /** Readers wait this long for the other nodes' history, and as long again for the disk. */
+  /** Readers wait this long for the other nodes' history. */
   private static final long LOAD_MILLIS_MAX = 3_000;
+
+  /** Then they wait this long for the disk. A cold node on a busy machine needs more than 3 s. */
+  private static final long READ_MILLIS_MAX = 10_000;
 
   /** A row from longer before this process raises no event, however late it comes. */
   private static final long NEWS_MILLIS_MAX = TimeUnit.MINUTES.toMillis(10);
@@ -123,7 +126,8 @@ public final class EventService {
             .transform(saved -> replicatedStore.latestVerdicts(journal.capacity()));
     replicatedStore
         .loop()
-        .within(LOAD_MILLIS_MAX, read)
+        .within(READ_MILLIS_MAX, read)
+        .onFailure(cause -> journal.onPastUnread())
         .otherwise(List.of())
         .onSuccess(
             rows -> {

@@ -26,6 +26,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Follows events from the node that decides them to the readers of three nodes. */
 class EventServiceTest {
@@ -175,6 +177,24 @@ class EventServiceTest {
     pass(5);
     assertThat(n3.read()).containsExactly("a DEAD", "b DEAD", "a ALIVE");
     assertThat(n3.journal.read(EventJournal.FIRST, 9).items()).as("none is news").isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"8, 0", "20, -1"})
+  void shouldWaitForASlowDiskAndSayIfThePastIsMissing(int seconds, long missed) {
+    n1.say("a", "DEAD");
+    pass(1);
+    n3.process.kill();
+    Promise<Void> read = Promise.promise();
+    n3.process.disk.readEnds = read.future();
+    n3 = new Node("n3");
+    pass(seconds);
+    read.complete();
+    pass(5);
+
+    Start start = n3.journal.after("0");
+    assertThat(start.missed()).isEqualTo(missed);
+    assertThat(n3.journal.read(start.position(), 9).items()).hasSize(missed == 0 ? 1 : 0);
   }
 
   @Test
