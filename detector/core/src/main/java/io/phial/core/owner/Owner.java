@@ -1184,7 +1184,8 @@ public final class Owner {
   }
 
   /**
-   * Compares a stored state with the shard's. If only beats refute it, the disks must learn that.
+   * Compares a stored state with the shard's. If only beats refute it, or it lacks failed checks,
+   * the disks must learn that.
    */
   private boolean replaces(ServiceState state, int row, long nowNanos) {
     ClientRecord stored = state.record();
@@ -1215,6 +1216,7 @@ public final class Owner {
     } else if (stored == null
         || !stored.spec().equals(own.spec())
         || stored.quietUntilEpochMillis() != 0
+        || !stored.unflushedMillis().containsAll(own.unflushedMillis())
         || !(stored.isPublishedAlive() && own.isPublishedAlive())) {
       changed.add(state.id());
     }

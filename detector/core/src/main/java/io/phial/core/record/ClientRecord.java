@@ -5,6 +5,7 @@ import static io.phial.common.Nanos.SECOND;
 
 import io.phial.Verdict;
 import io.phial.core.spec.ClientSpec;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -150,6 +151,11 @@ public record ClientRecord(
   public static long nanosSince(long epochMillis, long nowEpochMillis) {
     long millis = Math.max(0, nowEpochMillis - Math.max(0, epochMillis));
     return Math.min(millis, Long.MAX_VALUE / 16 / MILLI) * MILLI;
+  }
+
+  /** Returns when the failed checks began that the history does not have yet. */
+  public List<Long> unflushedMillis() {
+    return checks == null ? List.of() : checks.unflushedMillis();
   }
 
   /** Returns whether the last event says ALIVE. A handover makes a client UNKNOWN without one. */

@@ -517,6 +517,17 @@ class CheckResultsTest {
   }
 
   @Test
+  void shouldSaveFailedProbesAgainWhenAnOlderStateWithoutThemReachesTheDisks() {
+    probe(".");
+    ClientRecord ofOtherSide = f.records.get(ID);
+    probe("x.x....");
+
+    f.receive(ofOtherSide, 2_500);
+
+    assertThat(failedChecks()).hasSize(2);
+  }
+
+  @Test
   void shouldWriteFailedProbesToTheHistoryWhenANodeReturns() {
     f.n1.owner.shard().nodesAway(Set.of("n2"));
     probe(".x.x.");
