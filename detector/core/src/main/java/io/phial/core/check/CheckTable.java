@@ -171,7 +171,13 @@ public final class CheckTable {
               told.count(), told.failed(), told.periodMillis(), cut(row, told.cause()));
       if (entry != null && isNext && isOver(row) && entry.window.isFailing()) {
         long passes = Math.min(added, Long.numberOfTrailingZeros(told.failed()));
-        entry.passingNanos = Math.max(0, passes - 1) * told.periodMillis() * MILLI;
+        long periodNanos = told.periodMillis() * MILLI;
+        // A client holds a pass back behind its failure. Its latest check is under a period old.
+        long lateNanos =
+            Math.max(
+                0, atNanos - entry.window.atNanos() - Math.min(added, Long.SIZE) * periodNanos);
+        long ageNanos = lateNanos < periodNanos ? lateNanos : 0;
+        entry.passingNanos = passes == 0 ? 0 : (passes - 1) * periodNanos + ageNanos;
       }
       update(row, results, (int) Math.min(added, Long.SIZE), atNanos)
           .window

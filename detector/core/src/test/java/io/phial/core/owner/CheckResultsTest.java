@@ -252,6 +252,20 @@ class CheckResultsTest {
         .isBetween(-20L, earlyMillisMax + 1_020);
   }
 
+  @ParameterizedTest
+  @CsvSource({"0, 0", "500, 500", "5500, 0"})
+  void shouldEndAnOutageWhenThePassWasDueIfItIsLessThanAPeriodLate(long late, long backMillis) {
+    ".xxxx".chars().forEach(c -> check(c == 'x', false));
+    f.n3.request(new Report.Failure(new Sender.Named(ID), "502"));
+    f.pass(980 + late);
+
+    f.n3.send(new Report.Checks(new Sender.Named(ID), own.after("")));
+
+    assertThat(f.verdicts()).containsExactly(ALIVE, DEAD, ALIVE);
+    assertThat((last().atNanos() - last().onset().sinceNanos()) / MILLI)
+        .isBetween(backMillis - 50, backMillis + 50);
+  }
+
   @Test
   void shouldNotClaimToKnowWhenAClientCameBackWhileItsOwnerWasBlind() {
     check(false, false);
