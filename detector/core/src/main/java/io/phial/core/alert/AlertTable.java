@@ -1051,7 +1051,8 @@ public final class AlertTable {
     }
   }
 
-  static String key(Kind kind, String subject) {
+  /** Returns the key of an alert about one client, or about many. */
+  public static String key(Kind kind, String subject) {
     return (kind == Kind.CLIENT ? "client:" : "many:") + subject;
   }
 }

@@ -404,6 +404,7 @@ public final class AlertEvaluator {
   }
 
   private boolean save() {
-    return facts.save(rows, sender.takeProgress(), !evaluator.isPartial);
+    boolean isCutOff = last != null && last.coverage() == HealthSurvey.Coverage.MINORITY;
+    return facts.save(rows, sender.takeProgress(), !evaluator.isPartial, isCutOff);
   }
 }

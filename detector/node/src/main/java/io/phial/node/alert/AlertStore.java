@@ -20,6 +20,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -123,6 +124,12 @@ final class AlertStore {
   private Set<Row> seenOnce = Set.of();
 
   private final List<Row> seenTwice = new ArrayList<>();
+
+  /**
+   * The failed runs that are only in the alerts of a minority, which the majority's may replace.
+   * They count again when the cluster is whole, unless a receiver has heard of their job by then.
+   */
+  private final Set<Row> untold = new HashSet<>();
 
   AlertStore(ReplicatedStore replicatedStore, AlertClock clock) {
     this.replicatedStore = replicatedStore;
@@ -375,7 +382,7 @@ final class AlertStore {
     seenTwice.addAll(before);
     List<Row> newestFirst =
         replicatedStore.facts(JobStore.UNALERTED).stream()
-            .filter(fact -> !fact.isRemoval() && !before.contains(fact))
+            .filter(fact -> !fact.isRemoval() && !before.contains(fact) && !untold.contains(fact))
             .sorted(Comparator.comparingLong(Row::clock).reversed())
             .toList();
     seenOnce =
@@ -393,8 +400,13 @@ final class AlertStore {
    * Writes what has changed, and returns whether anything has. It can take long.
    *
    * @param isWhole whether this node sees the whole cluster, so that its time counts
+   * @param isCutOff whether it is in a minority
    */
-  boolean save(List<AlertTable.SavedAlert> rows, AlertSender.Progress progress, boolean isWhole) {
+  boolean save(
+      List<AlertTable.SavedAlert> rows,
+      AlertSender.Progress progress,
+      boolean isWhole,
+      boolean isCutOff) {
     Map<String, Episodes> next = byKey(rows);
     Map<String, Deliveries> nextHeard = new HashMap<>();
     Map<String, NotificationScheduler.State> nextPauses = new HashMap<>();
@@ -438,6 +450,18 @@ final class AlertStore {
           text(CLOCK, "", new Time(nowMillis, replicatedStore.epochMillis(), pauses)),
           isWhole ? replicatedStore.clock() : null);
     }
+    if (isCutOff && !pauses.isEmpty()) {
+      untold.addAll(seenTwice);
+      seenTwice.clear();
+    }
+    Set<String> toldKeys =
+        progress.mentioned().keySet().stream().map(it -> it.get(1)).collect(Collectors.toSet());
+    untold.stream()
+        .filter(run -> toldKeys.contains(AlertTable.key(Alert.Kind.CLIENT, run.text().subject())))
+        .forEach(seenTwice::add);
+    untold.removeIf(
+        run ->
+            isWhole || !run.equals(replicatedStore.fact(JobStore.UNALERTED, run.text().subject())));
     seenTwice.stream()
         .filter(run -> !hasUnread())
         .forEach(
