@@ -184,14 +184,16 @@ final class AllowedDelays {
    */
   long limitMillis(long fromMillis, long savedMillis, long deadlineMillis, long intervalMillis) {
     long limit = afterFaults(fromMillis, savedMillis, deadlineMillis, intervalMillis);
-    boolean isInMassFailure =
-        massFailures.stream()
-            .anyMatch(
-                massFailure ->
-                    massFailure.beginMillis <= limit && massFailure.endMillis >= fromMillis);
-    return isInMassFailure
-        ? afterFaults(fromMillis, savedMillis, deadlineMillis + MASS_FAILURE_MILLIS, intervalMillis)
-        : limit;
+    long waitMillis = massFailureMillis(fromMillis, limit);
+    return afterFaults(fromMillis, savedMillis, deadlineMillis + waitMillis, intervalMillis);
+  }
+
+  /** Returns by how much mass failures may delay a verdict that is awaited between two times. */
+  long massFailureMillis(long fromMillis, long untilMillis) {
+    return massFailures.stream()
+            .anyMatch(it -> it.beginMillis <= untilMillis && it.endMillis >= fromMillis)
+        ? MASS_FAILURE_MILLIS
+        : 0;
   }
 
   private long afterFaults(

@@ -297,7 +297,11 @@ public final class Checker {
     if (!MqttDevices.isDevice(id)) {
       return limit;
     }
-    // The absence of the broker may last until a restart of all nodes.
+    // The absence of the broker may last until a mass failure, or a restart of all nodes.
+    long movedMillis = MqttDevices.limitMillis(history, fromMillis, limit);
+    limit +=
+        delays.massFailureMillis(fromMillis, movedMillis)
+            - delays.massFailureMillis(fromMillis, limit);
     limit = MqttDevices.limitMillis(history, fromMillis, limit);
     return Math.max(limit, delays.awaitedMillis(fromMillis, limit));
   }

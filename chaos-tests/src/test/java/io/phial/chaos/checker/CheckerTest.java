@@ -177,6 +177,25 @@ class CheckerTest {
     assertThat(massFailure(145, 36)).containsOnly(DETECTION_TIME);
   }
 
+  @Test
+  void shouldWaitForAMassFailureThatADeviceMeetsAfterTheBrokerWasAway() {
+    assertThat(deviceAfterBroker(0, 80)).containsOnly(DETECTION_TIME);
+    assertThat(deviceAfterBroker(30, 80)).isEmpty();
+    assertThat(deviceAfterBroker(30, 95)).containsOnly(DETECTION_TIME);
+  }
+
+  /** Checks a device that hangs just before the broker goes, and services that hang at 50 s. */
+  private static List<Rule> deviceAfterBroker(int dying, int deadAt) {
+    History history = new History(false);
+    history.add(new BrokerFault.Absence(12_000, 50_000));
+    new Client(history, "mqtt/d1").starts(0).event(0, "ALIVE").does(10, HANG).event(deadAt, "DEAD");
+    for (int i = 0; i < dying; i++) {
+      new Client(history, "c" + i).starts(0).event(0, "ALIVE").does(50, HANG).event(70, "DEAD");
+    }
+    history.over(100_000);
+    return Checker.check(history).findings().stream().map(Finding::rule).toList();
+  }
+
   /** Checks 150 clients, some of which hang at 10 s. */
   private static List<Rule> massFailure(int dying, int deadAt) {
     History history = new History(false);
