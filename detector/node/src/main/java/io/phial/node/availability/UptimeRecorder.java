@@ -128,7 +128,9 @@ public final class UptimeRecorder {
     Long since = last == null ? null : sinceMillis(last);
     if (last != null && since != null && Set.of(STARTED, RUNNING).contains(last.text().state())) {
       String reason = "it did not shut down; this is when it last wrote to its disk";
-      long atMillis = Math.max(seenAtMillis, last.atMillis());
+      // The disk goes by this machine's clock, which may have been ahead of the proof's.
+      long ranUntilMillis = last.atMillis() + replicatedStore.runningMillis() - last.bornMillis();
+      long atMillis = Math.max(Math.min(seenAtMillis, ranUntilMillis), last.atMillis());
       if (last.atMillis() <= replicatedStore.epochMillis()) {
         // A clock that was ahead must not prove the future, which would hide later downtime.
         atMillis = Math.min(atMillis, replicatedStore.epochMillis());

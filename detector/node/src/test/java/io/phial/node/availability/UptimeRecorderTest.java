@@ -69,6 +69,29 @@ class UptimeRecorderTest {
   }
 
   @Test
+  void shouldNotLetAWrongClockProlongTheRunOfANodeThatCrashed() {
+    var stores = new ReplicatedStoresFixture();
+    ReplicatedStore store = stores.node("n1").start().replicatedStore;
+    List<Row> latest = new ArrayList<>();
+    store.listen(rows -> rows.forEach(row -> latest.add(0, row)));
+    new UptimeRecorder(store, "n1", List::of).start();
+    stores.pass(20_000);
+    // The proof has the time that the nodes agreed on. The node's own clock is an hour ahead.
+    long aheadMillis = 3_600_000;
+    Row last = latest.get(0);
+    long startMillis = last.atMillis() - aheadMillis;
+    var text =
+        new Row.Text(UptimeRecorder.KIND, "n1", "started", "{\"since\":" + startMillis + "}");
+    Row proof = new Row(0, 0, 0, 0, last.bornMillis(), startMillis, "n1", text);
+    latest.clear();
+
+    new UptimeRecorder(store, "n1", List::of).onPrevious(List.of(proof), store.epochMillis());
+    stores.pass(500);
+
+    assertThat(latest).extracting(Row::atMillis).containsExactly(startMillis + 20_000);
+  }
+
+  @Test
   void shouldKeepALongBlindTimeThatEndsSoonAfterARestart() {
     var stores = new ReplicatedStoresFixture();
     ReplicatedStore store = stores.node("n1").start().replicatedStore;
