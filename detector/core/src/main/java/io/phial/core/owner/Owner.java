@@ -7,6 +7,7 @@ import io.phial.Verdict;
 import io.phial.common.Nanos;
 import io.phial.core.blind.BlindPeriod.Scope;
 import io.phial.core.blind.BlindPeriods;
+import io.phial.core.clock.MajorityWallClock;
 import io.phial.core.overload.NodeClientLimit;
 import io.phial.core.placement.Slots;
 import io.phial.core.record.ClientRecord;
@@ -1257,7 +1258,9 @@ public final class Owner {
           ServiceTiming.merge(own, Objects.requireNonNullElse(timing, own))
               .afterClockStep(actions.epochMillisAt(nowNanos) - actions.clockAt(nowNanos) / 1_000);
     }
-    int row = restore(latest == null ? record : latest.applyTo(record), 0, returnNanos, nowNanos);
+    ClientRecord timed = latest == null ? record : latest.applyTo(record);
+    long clock = ServiceState.clockOf(latest == null ? version : latest.version());
+    int row = restore(timed, stepBackMillis(timed, clock, nowNanos), returnNanos, nowNanos);
     if (row == Shard.NONE) {
       if (record.verdict() != Verdict.LEFT) {
         actions.onNoRoom(record.spec().id());
@@ -1266,11 +1269,7 @@ public final class Owner {
     }
     shard
         .versions()
-        .set(
-            row,
-            latest == null
-                ? version
-                : ServiceState.version(ServiceState.clockOf(latest.version()), record.verdict()));
+        .set(row, latest == null ? version : ServiceState.version(clock, record.verdict()));
     if (timing != null
         && record.verdict() == Verdict.LEFT
         && ServiceState.clockOf(timing.version() - version) > SKEW_MICROS
@@ -1279,6 +1278,18 @@ public final class Owner {
       shard.onLateBeat(row, -1, 0, nowNanos);
       shard.versions().onReport(row, ServiceState.clockOf(timing.version()) - SKEW_MICROS);
     }
+  }
+
+  /**
+   * Returns the negative step of the time of day since a beat that now lies in the future, or 0.
+   * The logical clock tells that beat's age. It may jump, so it must end no announced silence.
+   */
+  private long stepBackMillis(ClientRecord record, long beatClock, long nowNanos) {
+    long aheadMillis = record.lastSeenEpochMillis() - actions.epochMillisAt(nowNanos);
+    boolean isBeating = !record.isOver() && record.quietUntilEpochMillis() == 0;
+    return isBeating && aheadMillis > MajorityWallClock.APART_MILLIS_MAX
+        ? -aheadMillis - Math.max(0, actions.clockAt(nowNanos) - beatClock) / 1_000
+        : 0;
   }
 
   private void drop(int row) {

@@ -45,6 +45,17 @@ class ClusterRestartTest {
   }
 
   @Test
+  void shouldDateABeatFromTheFutureByTheLogicalClock() {
+    long beatNanos = f.now - 15 * SECOND;
+    long aheadMillis = f.n1.epochMillisAt(beatNanos) + 3_600_000;
+    f.receive(new ClientRecord(tcp(1), "n1", ALIVE, aheadMillis, new byte[0]), 15_000);
+
+    assertDeadAfter(60);
+    assertThat(f.lastEvent().change().onset().knownUntilNanos() - beatNanos)
+        .isBetween(0L, 2 * SECOND);
+  }
+
+  @Test
   void shouldWaitOnlyForTheRestOfTheMinuteAtTheNextOwner() {
     f.pass(20_000);
     f.n2.owner.shard().blind().onClusterRestart(20 * SECOND, f.now);
