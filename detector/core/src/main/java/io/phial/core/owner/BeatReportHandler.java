@@ -137,9 +137,14 @@ final class BeatReportHandler extends ReportHandler {
     ClientSpec named = spec.withSession(given.current(), spec.intervalNanos());
     boolean isSame = row != Shard.NONE && named.equals(shard.spec(row));
     boolean isSaved = isSame && !changed.contains(spec.id());
-    // A hello has no counter, and its copy must not undo the durable report that has overtaken it.
+    // A hello has no counter, and its copy must not end the announced silence that has overtaken
+    // it. After a failure or a goodbye, a hello is how a client comes back.
     long statedNanos = precedence.durableReportAgeNanos(spec.id(), nowNanos);
-    boolean isCopy = isSame && statedNanos >= 0 && statedNanos < REGISTRATION_NANOS_MAX;
+    boolean isCopy =
+        isSame
+            && !shard.verdict(row).isOver()
+            && statedNanos >= 0
+            && statedNanos < REGISTRATION_NANOS_MAX;
     Reply.Refused full =
         given.session() == 0
             ? SLOT_FULL
