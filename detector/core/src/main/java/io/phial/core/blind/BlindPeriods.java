@@ -319,7 +319,7 @@ public final class BlindPeriods {
     areRecordsOutdated = mayBeOutdated;
   }
 
-  /** Returns whether later records may be on their way, and that is not worth an alert yet. */
+  /** Returns whether records may be outdated, but not yet for {@link #ALERT_AFTER_NANOS}. */
   public boolean awaitsLaterRecords(long nowNanos) {
     return areRecordsOutdated && nowNanos - outdatedSinceNanos < ALERT_AFTER_NANOS;
   }

@@ -150,7 +150,7 @@ public final class BlindTime {
     return false;
   }
 
-  /** Returns whether such a cause has lasted for {@link BlindPeriods#ALERT_AFTER_NANOS}. */
+  /** Returns whether a cause other than a takeover has lasted long enough for an alert. */
   public boolean hasLongCauseBesidesTakeover() {
     return periods.stream()
         .filter(period -> period.cause() != BlindCause.TAKEOVER)

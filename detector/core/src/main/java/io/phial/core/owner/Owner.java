@@ -1281,8 +1281,9 @@ public final class Owner {
   }
 
   /**
-   * Returns the negative step of the time of day since a beat that now lies in the future, or 0.
-   * The logical clock tells that beat's age. It may jump, so it must end no announced silence.
+   * If a saved beat lies in the future, the wall clock has stepped back. Returns that negative
+   * step, or 0. It is measured by the logical clock, which may jump, so announced silences are left
+   * alone.
    */
   private long stepBackMillis(ClientRecord record, long beatClock, long nowNanos) {
     long aheadMillis = record.lastSeenEpochMillis() - actions.epochMillisAt(nowNanos);
