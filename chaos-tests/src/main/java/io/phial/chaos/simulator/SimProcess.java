@@ -187,7 +187,8 @@ final class SimProcess {
         .onSuccess(rows -> uptime.onPrevious(rows, seenAtMillis))
         .compose(loaded -> alerts.load())
         .compose(loaded -> store.start())
-        .onSuccess(joined -> join());
+        .compose(joined -> replicatedStore.compareWallClocks())
+        .onSuccess(compared -> join());
   }
 
   private static NodeConfig config(String id) {

@@ -80,6 +80,7 @@ class SimCheckTest {
         "--seed 1479", // an announced silence, a step of all clocks and a takeover
         "--seed 431811", // a job's success while both disks with its DEAD are away
         "--seed 505694", // a failed run that only an outdated alert of a minority has
+        "--seed 502488", // a node starts with its clock ahead while another is cut off
         "--seed 93", // a DEAD device that returns while the broker is away
         "--seeds 5 --nodes 1 --clients steady --faults pauses",
         "--seeds 5 --nodes 2 --overlap 3 --clients steady --faults freeze"

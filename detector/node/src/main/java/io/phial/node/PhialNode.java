@@ -188,6 +188,7 @@ public final class PhialNode implements NodeHandle {
         .compose(opened -> gossip.discover(wiring.saved().seeds(config.node().id())))
         .compose(found -> cluster.store().start())
         .compose(started -> gossip.confirmId())
+        .compose(unique -> replication.onCaller(replication.replicatedStore.compareWallClocks()))
         .andThen(
             unique -> {
               if (unique.succeeded()) {

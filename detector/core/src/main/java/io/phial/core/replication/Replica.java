@@ -70,6 +70,11 @@ public final class Replica {
 
   private long clockAtStart;
   private long lastStamp;
+  private long savedClock;
+
+  /** How far the clock was ahead of the time of day in the last fact on the disk. */
+  private long savedLeadMicros;
+
   private long runningMillisAtStart;
   private ObjIntConsumer<Row> onFact = (fact, sign) -> {};
   private long unsavedBytes;
@@ -80,25 +85,21 @@ public final class Replica {
    * @param random names the streams of this process
    * @param unsavedBytesMax limits the history that waits for the disk
    */
-  public Replica(String node, long random, long unsavedBytesMax, long epochMillis, long nowNanos) {
+  public Replica(String node, long random, long unsavedBytesMax, long nowNanos) {
     this.node = node;
     this.random = random;
     this.unsavedBytesMax = unsavedBytesMax;
     this.startNanos = nowNanos;
-    this.clockAtStart = epochMillis * 1_000;
   }
 
   /** Continues from a disk. Call it before the first row is written. */
   public synchronized void load(DiskState disk, long nowNanos) {
-    long wallMicros = clockAt(nowNanos);
-    if (disk.clock() > wallMicros) {
-      // A wrong wall clock has once moved this clock ahead. The nodes that kept running still have
-      // that lead, so without it their earlier rows would supersede this node's later ones.
-      disk.rows().stream()
-          .max(Comparator.comparingLong(Row::clock))
-          .ifPresent(
-              last -> observe(wallMicros + last.clock() - last.atMillis() * 1_000, nowNanos));
-    }
+    savedClock = disk.clock();
+    savedLeadMicros =
+        disk.rows().stream()
+            .max(Comparator.comparingLong(Row::clock))
+            .map(last -> last.clock() - last.atMillis() * 1_000)
+            .orElse(0L);
     observe(disk.clock(), nowNanos);
     runningMillisAtStart = disk.runningMillis();
     disk.held().forEach(held::add);
@@ -107,10 +108,21 @@ public final class Replica {
   }
 
   /**
+   * Moves the clock up to the time of day, in Unix milliseconds. Call it once, after {@link #load}.
+   * Until then, the clock lacks the time for which this node was down.
+   */
+  public synchronized void startClock(long epochMillis, long nowNanos) {
+    long wallMicros = epochMillis * 1_000;
+    // If a wrong wall clock has once moved this clock ahead, the nodes that kept running still have
+    // that lead. Without it, their earlier rows would supersede this node's later ones.
+    observe(wallMicros + (savedClock > wallMicros ? Math.max(0, savedLeadMicros) : 0), nowNanos);
+  }
+
+  /**
    * Reads a hybrid logical clock in microseconds (Kulkarni et al., "Logical Physical Clocks",
-   * 2014). It is later than every row that this node has seen. It starts at the wall clock and then
-   * follows the monotonic one, so no step of a wall clock reorders rows. It may jump ahead, so it
-   * measures no durations.
+   * 2014). It is later than every row that this node has seen. It starts at the time of day and
+   * then follows the monotonic one, so no step of a wall clock reorders rows. It may jump ahead, so
+   * it measures no durations.
    */
   public synchronized long clock(long nowNanos) {
     lastStamp = Math.max(lastStamp + 1, clockAt(nowNanos));

@@ -44,7 +44,7 @@ class ReplicaPropertyTest {
 
     /** Each process has another wall clock. */
     Replica load() {
-      var next = new Replica("n", random.nextLong(), ROOM, random.nextLong(1L << 41), nowNanos);
+      var next = new Replica("n", random.nextLong(), ROOM, nowNanos);
       next.load(
           new DiskState(
               last.clock(),
@@ -54,6 +54,7 @@ class ReplicaPropertyTest {
               savedHeld.values().stream().flatMap(List::stream).toList(),
               savedExpired.values().stream().flatMap(List::stream).toList()),
           nowNanos);
+      next.startClock(random.nextLong(1L << 41), nowNanos);
       return next;
     }
 
@@ -344,7 +345,7 @@ class ReplicaPropertyTest {
   @Example
   void shouldKeepRoomForRunsAndFactsInAFloodOfVerdicts() {
     Node node = cluster(1, 1).get(0);
-    node.replica = new Replica("n", 0, 100_000, 0, nowNanos);
+    node.replica = new Replica("n", 0, 100_000, nowNanos);
     List<Row> flood =
         IntStream.range(0, 1_000)
             .mapToObj(i -> node.write(ReplicationLane.VERDICTS, 0, "s", ""))
@@ -364,7 +365,7 @@ class ReplicaPropertyTest {
 
   @Test
   void shouldCountItsDowntimeWhileItsClockIsAheadOfTheWallClock() {
-    Replica before = new Replica("n1", 1, 1_000_000, 1_000_000, 0);
+    Replica before = new Replica("n1", 1, 1_000_000, 0);
     before.observe(5_000_000_000L, 0);
     before.write(
         ReplicationLane.FACTS, 0, before.clock(0), new Row.Text("k", "s", "", "{}"), 1_000_000, 0);
@@ -372,8 +373,9 @@ class ReplicaPropertyTest {
     Map.of(1_030_000L, 5_030_000L, 900_000L, 5_000_000L, 6_000_000L, 6_000_000L)
         .forEach(
             (wallMillis, clockMillis) -> {
-              Replica after = new Replica("n1", 2, 1_000_000, wallMillis, 0);
+              Replica after = new Replica("n1", 2, 1_000_000, 0);
               after.load(before.state(0), 0);
+              after.startClock(wallMillis, 0);
               assertThat(after.clock(0) / 1_000).isEqualTo(clockMillis);
             });
   }

@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Test;
 class ReplicaTest {
   private static final Row.Text DEAD = new Row.Text("client", "a", "DEAD", "{}");
 
-  private final Replica own = new Replica("n1", 1L << 20, 100 * DEAD.bytes(), 0, 0);
-  private final Replica other = new Replica("n2", 2L << 20, Integer.MAX_VALUE, 0, 0);
+  private final Replica own = new Replica("n1", 1L << 20, 100 * DEAD.bytes(), 0);
+  private final Replica other = new Replica("n2", 2L << 20, Integer.MAX_VALUE, 0);
 
   private static Row write(Replica replica, ReplicationLane lane) {
     return replica.write(lane, 0, replica.clock(0), DEAD, 0, 0);

@@ -136,7 +136,7 @@ public final class ReplicatedStore {
     String id = options.node;
     long nowNanos = loop.nowNanos();
     flushedNanos = nowNanos - GATHER_NANOS;
-    replica = new Replica(id, options.random, options.bytesMax, loop.epochMillis(), nowNanos);
+    replica = new Replica(id, options.random, options.bytesMax, nowNanos);
     quota = new StorageQuota(options.bytesMax);
     replica.onFact(quota::charge);
     antiEntropy = new RowAntiEntropy(id, replica, peers, loop, new Results());
@@ -170,11 +170,22 @@ public final class ReplicatedStore {
   }
 
   /**
+   * Asks the other nodes for the time of day. Call it before {@link #start}, once the bus works. It
+   * takes at most {@value Peers#TIMEOUT_MILLIS} ms, and never fails.
+   */
+  public Future<?> compareWallClocks() {
+    return loop.call(antiEntropy::compareWallClocks).otherwiseEmpty();
+  }
+
+  /**
    * Joins the quorum members, and begins to compare with them. Call it once the bus works.
    *
    * @param previousId of the node that last used this disk
    */
   public void start(String previousId) {
+    // The logical clock never goes back. So a wall clock that is ahead must not set it: a node that
+    // missed that jump would date its later reports before the earlier ones of all others.
+    replica.startClock(Math.min(loop.epochMillis(), epochMillis()), loop.nowNanos());
     startNanos = loop.nowNanos();
     refillTicks = PartitionRecovery.TICKS_MAX;
     loop.later(
@@ -751,14 +762,16 @@ public final class ReplicatedStore {
     }
     if (writeQuorums.hasUncopied()) {
       texts.add(
-          "some confirmed reports or mutes are only on this node's disk, because no other has stored them");
+          "some confirmed reports or mutes are only on this node's disk, because no other has"
+              + " stored them");
     }
     String full = quota.fullTenant();
     if (full != null) {
       texts.add(
           "this node refuses new jobs and expectations of "
               + StorageQuota.nameOf(full)
-              + ", which holds the most; free its room with 'phial forget --all PREFIX', or raise the heap");
+              + ", which holds the most; free its room with 'phial forget --all PREFIX', or raise"
+              + " the heap");
     }
     if (droppedSinceMillis != 0) {
       texts.add("this node drops history, because its disk does not keep up");

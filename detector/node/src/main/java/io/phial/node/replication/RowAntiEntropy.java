@@ -190,15 +190,7 @@ final class RowAntiEntropy {
     peer.askedNanos = loop.nowNanos();
     askedNanos = peer.askedNanos;
     InventoryRequest question = question();
-    network
-        .ask(id, question)
-        .andThen(
-            ifOk(
-                it -> {
-                  wallClock.onAnswer(
-                      id, it.epochMillis(), it.steadyMillis(), peer.askedNanos, loop.nowNanos());
-                  wallClock.onTick(loop.epochMillis(), loop.nowNanos());
-                }))
+    ask(id, question)
         .compose(inventory -> fetchFacts(id, inventory).map(inventory))
         .onComplete(
             result -> {
@@ -218,6 +210,25 @@ final class RowAntiEntropy {
             });
   }
 
+  /** Asks each node in reach once, and fetches nothing. */
+  Future<?> compareWallClocks() {
+    return Future.join(network.ids().stream().map(id -> ask(id, question())).toList());
+  }
+
+  private Future<Inventory> ask(String id, InventoryRequest question) {
+    long sentNanos = loop.nowNanos();
+    return network
+        .ask(id, question)
+        .andThen(
+            ifOk(
+                it -> {
+                  wallClock.onAnswer(
+                      id, it.epochMillis(), it.steadyMillis(), sentNanos, loop.nowNanos());
+                  wallClock.onTick(loop.epochMillis(), loop.nowNanos());
+                  replica.observe(it.clock(), loop.nowNanos());
+                }));
+  }
+
   private InventoryRequest question() {
     return new InventoryRequest(
         selfId,
@@ -228,7 +239,6 @@ final class RowAntiEntropy {
   }
 
   private Future<Void> fetchFacts(String id, Inventory inventory) {
-    replica.observe(inventory.clock(), loop.nowNanos());
     List<SequenceRange> ofStates =
         inventory.expired().stream().filter(it -> it.lane() == ReplicationLane.VERDICTS).toList();
     // A peer that is still refilling its disk cannot tell which of this node's states are gone.

@@ -64,7 +64,7 @@ class SqliteDiskPropertyTest {
   @Property(tries = 200)
   void shouldSendSaveAndReadAnyText(@ForAll("texts") List<Row.Text> texts, @ForAll long number)
       throws Exception {
-    Replica writer = new Replica("n1", number, Long.MAX_VALUE, 0, 0);
+    Replica writer = new Replica("n1", number, Long.MAX_VALUE, 0);
     List<Row> rows = new ArrayList<>();
     for (Row.Text text : texts) {
       rows.add(writer.write(ReplicationLane.FACTS, number, number, text, number, 0));
@@ -74,7 +74,7 @@ class SqliteDiskPropertyTest {
     RowBatch received = Json.decode(Json.encode(sent), RowBatch.class);
     assertThat(received).isEqualTo(sent);
 
-    Replica reader = new Replica("n2", 0, Long.MAX_VALUE, 0, 0);
+    Replica reader = new Replica("n2", 0, Long.MAX_VALUE, 0);
     reader.receive(received, 0);
     Database database = new Database(vertx, "", new SimpleMeterRegistry());
     await(database.open());

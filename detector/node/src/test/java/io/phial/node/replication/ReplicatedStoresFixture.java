@@ -135,6 +135,9 @@ public final class ReplicatedStoresFixture {
       pass(0);
       await(loaded);
       isStarted = true;
+      Future<?> compared = replicatedStore.compareWallClocks();
+      pass(0);
+      await(compared);
       replicatedStore.start(id);
       pass(0);
       return this;
