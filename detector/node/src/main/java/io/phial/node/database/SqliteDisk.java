@@ -122,9 +122,7 @@ public final class SqliteDisk implements Disk, ServiceTimingStore {
                 "SELECT node, started_at, seen_at, clock, running_ms FROM process")) {
       if (last.next()) {
         previous = new LastProcess(last.getString(1), last.getLong(2), last.getLong(3));
-        // It may be ahead of the wall clock, and the other nodes' went on while this one was down.
-        long downMillis = Math.max(0, System.currentTimeMillis() - previous.seenAtMillis);
-        clock = Math.max(clock, last.getLong(4) + 1_000 * downMillis);
+        clock = Math.max(clock, last.getLong(4));
         runningMillis = last.getLong(5);
       }
     }

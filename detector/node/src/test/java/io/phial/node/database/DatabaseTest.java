@@ -121,6 +121,17 @@ class DatabaseTest {
   }
 
   @Test
+  void shouldNotLetAWallClockThatIsAheadMoveTheLogicalClock() throws Exception {
+    long dayAgoMillis = System.currentTimeMillis() - 86_400_000;
+    var last = new SqliteDisk.LastProcess("n1", dayAgoMillis - 1, dayAgoMillis);
+    var state = new DiskState(dayAgoMillis * 1_000, 1, List.of(), List.of(), List.of(), List.of());
+    await(database.write("facts", connection -> SqliteDisk.write(connection, state, last)));
+
+    // Only the other nodes can tell whether a day has passed.
+    assertThat(await(facts.load()).clock()).isEqualTo(state.clock());
+  }
+
+  @Test
   void shouldKeepTheLastChangeOfEachRow() throws Exception {
     await(write(List.of(), fact("x", "1"), fact("y", "2")));
     await(write(List.of(fact("x", "1")), fact("y", "3")));
