@@ -234,6 +234,7 @@ final class ClientJudge {
       rareFlags.maybePartitioned.clear(row);
     }
     if (before) {
+      rareFlags.deadByRecord.clear(row);
       retired.remove(row);
     }
     if (verdict.isOver()) {

@@ -22,11 +22,16 @@ final class RareRowFlags {
   /** A stored record says that the client is UNKNOWN, so its next beat must replace that. */
   final BitSet savedUnknown = new BitSet();
 
+  /** The client is DEAD because its record said so. This shard has not decided that. */
+  final BitSet deadByRecord = new BitSet();
+
   /** The clients whose verdicts have waited for too long, by the main cause. */
   private final Map<BlindCause, BitSet> postponed = new EnumMap<>(BlindCause.class);
 
   final BitSet anyPostponed = new BitSet();
-  private final BitSet[] all = {suspectAtCeiling, deadAtCeiling, maybePartitioned, savedUnknown};
+  private final BitSet[] all = {
+    suspectAtCeiling, deadAtCeiling, maybePartitioned, savedUnknown, deadByRecord
+  };
 
   RareRowFlags() {
     for (BlindCause cause : BlindCause.values()) {

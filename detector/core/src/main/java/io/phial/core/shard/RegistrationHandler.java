@@ -399,6 +399,7 @@ final class RegistrationHandler {
       evidence = last.evidence();
     }
     judge.restored(row, verdict, evidence);
+    judge.rareFlags().deadByRecord.set(row, verdict == Verdict.DEAD);
     if (record.expires()) {
       judge.recheck(row, record.retentionLeftNanos(options.deadRetentionNanos(), nowEpochMillis));
     } else if (verdict == Verdict.ALIVE && clients.is(row, RowFlags.UNHEARD)) {

@@ -421,7 +421,7 @@ public final class Shard {
   /** Returns whether a service is DEAD only by a record that another node may yet replace. */
   public boolean isDeadByOldRecord(int row, long nowNanos) {
     return blind.awaitsLaterRecords(nowNanos)
-        && verdict(row) == Verdict.DEAD
+        && judge.rareFlags().deadByRecord.get(row)
         && clients.is(row, RowFlags.UNHEARD)
         && !judge.isJob(row);
   }

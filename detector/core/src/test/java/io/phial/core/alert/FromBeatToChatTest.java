@@ -231,6 +231,39 @@ class FromBeatToChatTest {
   }
 
   @Test
+  void shouldAlertOnANewFailureWhileLaterRecordsMayArrive() {
+    start("a");
+    ClientRecord alive = shard.record(shard.rowOf("a"), "n1", nowNanos, nowMillis());
+    shard.drop(shard.rowOf("a"));
+    shard.blind().loading(true, true, nowNanos);
+    shard.restore(alive, SECOND, nowNanos, nowMillis());
+    fail("a", "disk on fire");
+    pass(40);
+    start("a");
+    shard.blind().loading(false, false, nowNanos);
+    pass(120);
+
+    assertThat(news()).containsExactly("OPENED client:a", "CLOSED client:a");
+  }
+
+  @Test
+  void shouldAlertOnItsOwnVerdictWhileRecordsOfOtherClientsMayArrive() {
+    start("a");
+    beating.remove("a");
+    ClientRecord alive = shard.record(shard.rowOf("a"), "n1", nowNanos, nowMillis());
+    shard.drop(shard.rowOf("a"));
+    shard.restore(alive, SECOND, nowNanos, nowMillis());
+    while (shard.verdict(shard.rowOf("a")) != Verdict.DEAD) {
+      nowNanos += 50 * MILLI;
+      shard.onTick(nowNanos);
+    }
+    shard.blind().loading(true, true, nowNanos);
+    pass(40);
+
+    assertThat(news()).containsExactly("OPENED client:a");
+  }
+
+  @Test
   void shouldGiveAManagedGroupOneAlertForAHungMemberAndItsCause() {
     manage("", "shop/web/a", "shop/web/b");
     pass(30);
