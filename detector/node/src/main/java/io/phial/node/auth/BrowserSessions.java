@@ -64,7 +64,15 @@ final class BrowserSessions {
   }
 
   /** Stores a session, and returns the value of its cookie. Its fact's author is the tenant. */
-  synchronized Future<String> open(Rights rights, Session session) {
+  Future<String> open(Rights rights, Session session) {
+    // A node that has missed a sign-in would give this one the same slot, and one of them would
+    // end.
+    return replicatedStore
+        .read(ReplicatedStore.Quorum.TWO_OR_ONE)
+        .compose(read -> store(rights, session));
+  }
+
+  private synchronized Future<String> store(Rights rights, Session session) {
     String user = rights.holder();
     long nowMillis = replicatedStore.epochMillis();
     replicatedStore.facts(KIND).stream()
