@@ -4,6 +4,7 @@ import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
 import static io.phial.core.report.Reply.Refused.Cause.UNDELIVERED;
 
+import io.phial.common.Nanos;
 import io.phial.common.UsageCounts;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
@@ -121,7 +122,7 @@ public final class Router {
   public record StreamState(String peer, @Nullable String relay, boolean isLate) {}
 
   private static final class Request {
-    final Delivery delivery;
+    Delivery delivery;
 
     /** The node that must answer a report without a slot; otherwise null. */
     final @Nullable String addressee;
@@ -137,6 +138,9 @@ public final class Router {
 
     /** Introduces the connection whose end this request reports. */
     @Nullable Delivery reopening;
+
+    /** The connection that it opens, which may have ended since. */
+    @Nullable RoutedConnection connection;
 
     Request(Delivery delivery, @Nullable String addressee, Consumer<Reply> handler) {
       this.delivery = delivery;
@@ -354,6 +358,7 @@ public final class Router {
     }
     Request request = newRequest(report, waitedNanos, null, handler, nowNanos);
     request.reopening = reopening;
+    request.connection = report instanceof Report.Open ? connection : null;
     Reply.Refused refusal = refusal(report, nowNanos);
     if (isFull(report)) {
       onFull(ownerOf(report), report, nowNanos);
@@ -594,6 +599,9 @@ public final class Router {
       if (registrationNanos == 0 && request.delivery.report() instanceof Report.Register) {
         registrationNanos = nowNanos - request.delivery.readNanos();
       }
+      if (isSpent(request)) {
+        dateByLastUse(request);
+      }
       if (isExpired(request, nowNanos)) {
         all.remove();
         sendFollowers(request, nowNanos);
@@ -634,13 +642,36 @@ public final class Router {
     if (request.addressee != null) {
       return ageNanos >= CONFIRMATION_NANOS || !isRunning(request.addressee);
     }
-    // Only the present owner has heard enough to tell whether input from a stall is outdated.
-    boolean isSpent =
-        delivery.waitedNanos() > StallDetector.STALL_NANOS
-            && request.wasSent
-            && request.sentTo == null;
-    return isSpent
+    return isSpent(request)
         || ageNanos >= (delivery.report().isRetried() ? Report.AGE_NANOS_MAX : ANSWER_NANOS);
+  }
+
+  /** Only the present owner has heard enough to tell whether input from a stall is outdated. */
+  private static boolean isSpent(Request request) {
+    return request.delivery.waitedNanos() > StallDetector.STALL_NANOS
+        && request.wasSent
+        && request.sentTo == null;
+  }
+
+  /**
+   * An opening from a stall is not outdated if its client has used the connection since. It then
+   * counts from that use, because no owner would hear of a client that has hung meanwhile.
+   */
+  private void dateByLastUse(Request request) {
+    RoutedConnection connection = request.connection;
+    if (connection == null || !(request.delivery.report() instanceof Report.Open open)) {
+      return;
+    }
+    long usedNanos = connection.openedNanos + connection.beatAfterNanos();
+    for (Request follower : request.followers) {
+      if (!(follower.delivery.report() instanceof Report.Closed)) {
+        usedNanos = Nanos.later(usedNanos, follower.delivery.earliestNanos());
+      }
+    }
+    if (usedNanos - request.delivery.readNanos() > 0) {
+      Report again = new Report.Open(open.from(), open.spec(), open.details(), 0, false);
+      request.delivery = new Delivery(selfId, request.delivery.request(), again, usedNanos, 0);
+    }
   }
 
   private void announceConnections(long nowNanos) {

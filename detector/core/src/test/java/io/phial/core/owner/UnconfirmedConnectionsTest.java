@@ -1,0 +1,91 @@
+package io.phial.core.owner;
+
+import static io.phial.Verdict.DEAD;
+import static io.phial.common.Nanos.SECOND;
+import static io.phial.core.owner.ClusterFixture.tcp;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.owner.ClusterFixture.Connection;
+import io.phial.core.owner.ClusterFixture.Node;
+import io.phial.core.report.Reply;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A new client connects and ends while its owner hangs. Only the next owner can hear of it. */
+class UnconfirmedConnectionsTest {
+  private final ClusterFixture f = new ClusterFixture();
+
+  /**
+   * What else goes wrong.
+   *
+   * @param hasStalled whether the connection has waited in a stall of its access node
+   * @param isSecond whether the client has given up an earlier connection
+   * @param isFenced whether the next owner has just paused
+   * @param isIncomplete whether that owner lacks the answer of a disk
+   */
+  record Case(
+      boolean isAtNextOwner,
+      boolean hasStalled,
+      boolean isSecond,
+      boolean isFenced,
+      boolean isIncomplete) {}
+
+  static Stream<Case> cases() {
+    return IntStream.range(0, 32)
+        .mapToObj(i -> new Case((i & 1) > 0, (i & 2) > 0, (i & 4) > 0, (i & 8) > 0, (i & 16) > 0));
+  }
+
+  @ParameterizedTest
+  @MethodSource("cases")
+  void shouldReportAHang(Case it) {
+    connect(it);
+    takeOver(it);
+    assertThat(f.verdicts()).endsWith(DEAD);
+  }
+
+  @ParameterizedTest
+  @MethodSource("cases")
+  void shouldReportACrash(Case it) {
+    connect(it).close();
+    takeOver(it);
+    assertThat(f.verdicts()).endsWith(DEAD);
+  }
+
+  @ParameterizedTest
+  @MethodSource("cases")
+  void shouldNotUndoAGoodbye(Case it) {
+    List<Reply> replies = connect(it).goodbye();
+    takeOver(it);
+    if (!(replies.get(0) instanceof Reply.Refused) && replies.get(0) != Reply.Status.OUTDATED) {
+      assertThat(f.verdicts()).as("%s", replies).doesNotContain(DEAD);
+    }
+  }
+
+  private Connection connect(Case it) {
+    Node access = it.isAtNextOwner ? f.n2 : f.n3;
+    f.n1.isFrozen = true;
+    if (it.isSecond) {
+      access.connect(tcp(1)).close();
+      f.pass(4_000);
+    }
+    Connection client = access.connect(tcp(1), it.hasStalled ? 3 * SECOND : 0);
+    f.everySecond(5, client::beat);
+    assertThat(client.calls).isEmpty();
+    f.pass(990);
+    return client;
+  }
+
+  private void takeOver(Case it) {
+    f.n2.isFrozen = it.isFenced;
+    f.pass(it.isFenced ? 2_100 : 1_000);
+    f.n2.isFrozen = false;
+    f.doAllAnswer = !it.isIncomplete;
+    f.kill(f.n1);
+    f.pass(3_000);
+    f.doAllAnswer = true;
+    f.pass(60_000);
+  }
+}
