@@ -222,15 +222,44 @@ public final class Router {
 
   /**
    * Stops routing until the next view, because this node was declared dead. Its clients have gone
-   * elsewhere meanwhile, so the requests that it kept would be outdated.
+   * elsewhere meanwhile, so the requests that it kept would be outdated. But a new client may have
+   * hung here instead, so its opening still goes to an owner that does not know it.
    */
   public void onOwnDeath(long nowNanos) {
     view = null;
+    List<Delivery> unconfirmed =
+        requests.values().stream()
+            .map(this::unconfirmedOpening)
+            .flatMap(Stream::ofNullable)
+            .toList();
     refuseAll(List.copyOf(openings.keySet()), STARTING, nowNanos);
     requests.values().forEach(request -> request.answer(STARTING));
     requests.clear();
     openings.clear();
     openingsByTenant = new UsageCounts();
+    for (Delivery opening : unconfirmed) {
+      var from = (Sender.Connected) opening.report().from();
+      var closed = new Report.Closed(from, Report.Closed.Cause.REDIRECTED);
+      Request end = newRequest(closed, 0, null, ignored -> {}, nowNanos);
+      end.reopening = opening;
+      requests.put(end.delivery.request(), end);
+    }
+  }
+
+  /**
+   * Returns the opening of a request's client, if no owner has confirmed it and it still counts.
+   */
+  private @Nullable Delivery unconfirmedOpening(Request request) {
+    dateByLastUse(request);
+    Delivery opening = request.reopening == null ? request.delivery : request.reopening;
+    boolean counts =
+        opening.report() instanceof Report.Open open
+            && !open.isRepeat()
+            && !open.from().isAnonymous()
+            && opening.waitedNanos() <= StallDetector.STALL_NANOS
+            && request.followers.stream()
+                .noneMatch(it -> it.delivery.report() instanceof Report.Goodbye);
+    return counts ? opening : null;
   }
 
   /** Updates the nodes that share this node's clients, as gossip sees them. */
@@ -743,9 +772,8 @@ public final class Router {
     }
     if (answer.reply() == Status.UNKNOWN && request.reopening != null) {
       // The last owner failed before it saved the client, so nobody else would report it.
-      repeatOpen(request.reopening, nowNanos);
+      holdBehind(request.reopening, request, nowNanos);
       request.reopening = null;
-      transmit(request, nowNanos);
       return;
     }
     requests.remove(answer.request());
@@ -759,6 +787,22 @@ public final class Router {
             && request.delivery.report() instanceof Report.Failure failure
             && failure.from() instanceof Sender.Connected;
     request.answer(isUnheard ? NOT_REACHED : answer.reply());
+  }
+
+  /** Sends an opening until it is answered, and then the end of its connection again. */
+  private void holdBehind(Delivery reopening, Request end, long nowNanos) {
+    Request opening =
+        newRequest(
+            reopening.report(),
+            reopening.waitedNanos(),
+            null,
+            ignored -> {},
+            reopening.readNanos());
+    opening.followers.add(end);
+    end.isHeld = true;
+    end.sentTo = null;
+    transmit(opening, nowNanos);
+    requests.put(opening.delivery.request(), opening);
   }
 
   private void onNotice(Sender to, Reply reply, long nowNanos) {

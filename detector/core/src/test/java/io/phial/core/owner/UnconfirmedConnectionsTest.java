@@ -1,5 +1,6 @@
 package io.phial.core.owner;
 
+import static io.phial.Verdict.ALIVE;
 import static io.phial.Verdict.DEAD;
 import static io.phial.common.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.tcp;
@@ -11,6 +12,7 @@ import io.phial.core.report.Reply;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -64,8 +66,48 @@ class UnconfirmedConnectionsTest {
     }
   }
 
+  @ParameterizedTest
+  @MethodSource("cases")
+  void shouldReportAHangAfterItsAccessNodeWasDeclaredDead(Case it) {
+    Connection client = connect(it);
+    access(it).router.onOwnDeath(f.now);
+    access(it).router.onOwnDeath(f.now);
+    assertThat(client.calls).containsExactly("starting");
+    takeOver(it);
+    assertThat(f.verdicts()).endsWith(DEAD);
+  }
+
+  @Test
+  void shouldNotDisturbAClientThatHasMovedOnFromSuchANode() {
+    connect(new Case(false, true, false, false, false));
+    f.n3.router.onOwnDeath(f.now);
+    f.n3.isFrozen = true;
+    f.kill(f.n1);
+    f.pass(3_000);
+    Connection next = f.n2.connect(tcp(2));
+    f.n3.isFrozen = false;
+    f.gossip();
+    f.adopt(f.next("n2", "n3"));
+    f.everySecond(30, next::beat);
+    assertThat(next.calls).isEmpty();
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+  }
+
+  @Test
+  void shouldNotAccuseAClientThatHasSaidGoodbyeAtSuchANode() {
+    Case it = new Case(false, false, false, false, false);
+    connect(it).goodbye();
+    f.n3.router.onOwnDeath(f.now);
+    takeOver(it);
+    assertThat(f.verdicts()).isEmpty();
+  }
+
+  private Node access(Case it) {
+    return it.isAtNextOwner ? f.n2 : f.n3;
+  }
+
   private Connection connect(Case it) {
-    Node access = it.isAtNextOwner ? f.n2 : f.n3;
+    Node access = access(it);
     f.n1.isFrozen = true;
     if (it.isSecond) {
       access.connect(tcp(1)).close();
