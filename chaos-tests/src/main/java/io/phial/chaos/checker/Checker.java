@@ -759,6 +759,7 @@ public final class Checker {
                       .anyMatch(it -> it.is(NodeFault.Kind.ONE_BY_ONE))
                   || AllowedLosses.hidesOnlyCopy(history, before.atMillis(), act.endMillis())
                       .isPresent()
+                  || hangsWithOnlyCopy(before, act)
                   || AllowedLosses.isLostInCrash(history, before)
                   || isConcurrentWithFailure(act)
                   || since.stream().anyMatch(e -> e.is(ALIVE));
@@ -767,6 +768,17 @@ public final class Checker {
     if (!hasShown) {
       find(Rule.CONFIRMATIONS, "no event for the result: " + act);
     }
+  }
+
+  /** True if only its judge may have had a verdict, and that node hung when a report came. */
+  private boolean hangsWithOnlyCopy(Event verdict, Act report) {
+    return AllowedLosses.hidesOnlyCopy(
+            history,
+            verdict.atMillis(),
+            report.endMillis(),
+            kind -> kind == NodeFault.Kind.FREEZE || kind == NodeFault.Kind.PAUSES)
+        .filter(it -> verdict.isBy(it.fault().node()) && it.healedMillis() > report.beginMillis())
+        .isPresent();
   }
 
   /** Checks that the crash of a connected client shows at once, so that a crash loop does too. */

@@ -369,6 +369,26 @@ class CheckerTest {
     started().event(14, "DEAD").says(20, JOB, 12, ACKNOWLEDGED).breaks(CONFIRMATIONS);
   }
 
+  @Test
+  void shouldWantNoEventForASuccessWhileTheOnlyNodeThatKnowsOfTheDeathHangs() {
+    for (NodeFault.Kind hang : List.of(FREEZE, NodeFault.Kind.PAUSES)) {
+      succeedsAfterDeath(0, 15).fault(hang, 16, 30).breaks();
+      // The DEAD was copied, another node has it, or its node is back.
+      succeedsAfterDeath(0, 2).fault(hang, 16, 30).breaks(CONFIRMATIONS);
+      succeedsAfterDeath(1, 15).fault(hang, 16, 30).breaks(CONFIRMATIONS);
+      succeedsAfterDeath(0, 15).fault(hang, 16, 19).breaks(CONFIRMATIONS);
+    }
+  }
+
+  private static Client succeedsAfterDeath(int judge, int storeAwayUntil) {
+    return started()
+        .fault(NodeFault.Kind.STORE_AWAY, 1, storeAwayUntil)
+        .event(judge, 14, "DEAD", false, "silent")
+        .says(20, JOB, 12, ACKNOWLEDGED)
+        .event(32, "SUSPECT")
+        .event(33, "DEAD");
+  }
+
   private static Client started() {
     return new Client()
         .declares(DeclaredTiming.job(8_000))
