@@ -143,10 +143,15 @@ final class PeerStream {
       throw invalid;
     }
     if (message instanceof Message.Delivery) {
-      isActive = true;
-      reportedNanos = nowNanos;
+      activate(nowNanos);
     }
     return true;
+  }
+
+  /** Starts or prolongs the ticks, from which the peer learns whether reports may be missing. */
+  void activate(long nowNanos) {
+    isActive = true;
+    reportedNanos = nowNanos;
   }
 
   private void makeRoom(int usedBytes, long nowNanos) {

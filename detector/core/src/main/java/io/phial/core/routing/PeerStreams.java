@@ -2,11 +2,13 @@ package io.phial.core.routing;
 
 import static io.phial.common.Nanos.SECOND;
 
+import io.phial.core.blind.BlindPeriods;
 import io.phial.core.report.Message;
 import io.phial.membership.wire.StreamPacket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -95,6 +97,11 @@ final class PeerStreams implements PeerStream.Host {
     }
     behindSinceNanos = isBehind ? behindSinceNanos : nowNanos;
     isBehind = isAnyAhead;
+    boolean takesBeats = epoch != 0 && !isViewOutdated(nowNanos);
+    if (isBehind && takesBeats && nowNanos - behindSinceNanos > BlindPeriods.LATE_NANOS) {
+      // Any node may own our clients by now, even one that gets no reports under our view.
+      reachable.forEach(peer -> Objects.requireNonNull(to(peer, nowNanos)).activate(nowNanos));
+    }
   }
 
   void onPacket(StreamPacket packet, long nowNanos) {

@@ -42,6 +42,7 @@ class FailureTimingTest {
     f.pass(100);
     assertThat(f.n1.saves).isEqualTo(saves);
     f.n1.takeover.releaseAll();
+    f.n1.router.onOwnDeath(f.now);
     f.pass(5_000);
     assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
     assertThat(f.events).allMatch(event -> event.judge().equals("n2"));
@@ -106,6 +107,7 @@ class FailureTimingTest {
     f.gossip();
     f.adopt(f.next("n2", "n3"));
     f.n1.takeover.releaseAll();
+    f.n1.router.onOwnDeath(f.now);
     f.n1.isFrozen = false;
     f.pass(3_000);
     f.assertDeadAfterBlind(1_000);
@@ -221,6 +223,7 @@ class FailureTimingTest {
   void shouldCountItsOwnOutageWhenANodeGetsItsSlotsBack() {
     f.n3.register(udp(1));
     f.n1.takeover.releaseAll();
+    f.n1.router.onOwnDeath(f.now);
     f.pass(9_000);
     f.n1.takeover.onView(f.view, f.now);
     f.pass(50);
@@ -231,6 +234,7 @@ class FailureTimingTest {
   void shouldNotWaitForAnOwnerThatIsBackBeforeTheViewWithoutIt() {
     f.n3.register(udp(1));
     f.n1.takeover.releaseAll();
+    f.n1.router.onOwnDeath(f.now);
     f.pass(9_000);
     f.adopt(f.next("n2", "n3"), f.n1);
     f.assertDeadAfterBlind(1_000);

@@ -5,6 +5,7 @@ import static io.phial.Verdict.DEAD;
 import static io.phial.Verdict.LEFT;
 import static io.phial.Verdict.SUSPECT;
 import static io.phial.Verdict.UNKNOWN;
+import static io.phial.common.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.ID;
 import static io.phial.core.owner.ClusterFixture.http;
 import static io.phial.core.owner.ClusterFixture.tcp;
@@ -171,6 +172,17 @@ class TakeoverTest {
     f.adopt(f.view);
     f.everySecond(10, client::beat);
     assertThat(f.verdicts()).containsExactly(ALIVE);
+  }
+
+  @Test
+  void shouldKnowThatANodeWithAnOldViewMayKeepBeatsToItself() {
+    f.pass(11_000); // The streams fall idle.
+    f.adopt(f.drained(), f.n1);
+    f.pass(3_000);
+    assertThat(f.n2.router.lagNanos(f.now)).isGreaterThan(SECOND);
+    f.adopt(f.view);
+    f.pass(1_000);
+    assertThat(f.n2.router.lagNanos(f.now)).isLessThan(SECOND);
   }
 
   @Test
