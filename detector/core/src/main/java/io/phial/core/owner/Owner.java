@@ -152,7 +152,7 @@ public final class Owner {
     /** Returns what the facts say about a job, or null if they know of none. */
     @Nullable ClientRecord takeJob(String id);
 
-    /** Returns how far the time of day has stepped forward since a job's record was written. */
+    /** Returns how far the time of day has stepped, either way, since a job's record was saved. */
     long clockStepMillis(String id);
 
     /** Calls {@link Shard#register} within the quotas, or returns why not. */

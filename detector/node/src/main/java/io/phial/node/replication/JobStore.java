@@ -171,18 +171,21 @@ public final class JobStore {
   }
 
   /**
-   * Returns how far the time of day has stepped forward since a job's record was written, or 0. The
-   * logical clock does not step with it. It dates the job's last report, which came before the
-   * write, so the result is never too large.
+   * Returns how far the time of day has surely stepped since a job's record was written: negative
+   * for a step back, and 0 if there was none. Two clocks that do not step with it bound the
+   * record's age. The logical one dates the job's last report, which came before the write. The
+   * running time lacks the time in which no node ran.
    */
   public long clockStepMillis(String id) {
     Row job = replicatedStore.present(JOB, id);
     if (job == null) {
       return 0;
     }
-    long ageMillis = (replicatedStore.clock() - job.clock()) / 1_000;
-    long stepMillis = replicatedStore.epochMillis() - job.atMillis() - ageMillis;
-    return stepMillis > MajorityWallClock.APART_MILLIS_MAX ? stepMillis : 0;
+    long ageMillisMin = replicatedStore.runningMillis() - job.bornMillis();
+    long ageMillisMax = (replicatedStore.clock() - job.clock()) / 1_000;
+    long ageMillis = replicatedStore.epochMillis() - job.atMillis();
+    long stepMillis = ageMillis - Math.max(ageMillisMin, Math.min(ageMillis, ageMillisMax));
+    return Math.abs(stepMillis) > MajorityWallClock.APART_MILLIS_MAX ? stepMillis : 0;
   }
 
   /**

@@ -171,12 +171,23 @@ final class JobStoreTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0, 0", "-86400000, 0", "86400000, 86400000"})
-  void shouldMeasureOnlyAStepForwardSinceAJobWasSaved(long aheadMillis, long stepMillis) {
+  @CsvSource({"0, 0", "-3000, 0", "-86400000, -86400000", "86400000, 86400000"})
+  void shouldMeasureAStepOfTheClockSinceAJobWasSaved(long aheadMillis, long stepMillis) {
     List<JobStore> facts = threeNodesWithAJob();
     nodes.forEach(node -> node.aheadMillis = aheadMillis);
     stores.pass(60_000);
 
     assertThat(facts.get(1).clockStepMillis("backup")).isCloseTo(stepMillis, within(100L));
+  }
+
+  @Test
+  void shouldSeeNoStepInAVerdictThatWasSavedLongAfterTheLastReport() {
+    List<JobStore> facts = threeNodesWithAJob();
+    stores.pass(60_000);
+    facts.get(0).save(job(Verdict.SUSPECT), List.of());
+    stores.pass(1_000);
+
+    assertThat(facts.get(1).take("backup").verdict()).isEqualTo(Verdict.SUSPECT);
+    assertThat(facts.get(1).clockStepMillis("backup")).isZero();
   }
 }
