@@ -1273,7 +1273,10 @@ public final class Owner {
     if (timing != null
         && record.verdict() == Verdict.LEFT
         && ServiceState.clockOf(timing.version() - version) > SKEW_MICROS
-        && !isEndOf(record, timing.session(), timing.sequence())) {
+        && !isEndOf(record, timing.session(), timing.sequence())
+        // A stall dates a goodbye early, but an incarnation ends after its beats.
+        && (record.spec().incarnation() == 0
+            || timing.lastSeenEpochMillis() > record.statedEpochMillis())) {
       // It has come back at a node that knew of no goodbye, so its death must not go unnoticed.
       shard.onLateBeat(row, -1, 0, nowNanos);
       shard.versions().onReport(row, ServiceState.clockOf(timing.version()) - SKEW_MICROS);

@@ -180,6 +180,20 @@ class ServiceStatesTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"1, 0, LEFT", "1, 2000, DEAD", "0, 0, DEAD"})
+  void shouldNotUndoAGoodbyeThatHasWaitedInAStallWithBeatsOfItsOwnIncarnation(
+      long incarnation, long readAgoMillis, Verdict expected) {
+    f.everySecond(5, () -> f.n3.request(http(udp(incarnation))));
+    f.n1.checkpoint();
+    f.n1.isFrozen = true;
+    long readEpochMillis = f.n1.epochMillisAt(f.now) - readAgoMillis;
+    f.receive(record(incarnation, LEFT).with(LEFT, null, readEpochMillis), 3_000);
+    f.kill(f.n1);
+    f.pass(30_000);
+    assertThat(f.verdict()).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
   @CsvSource({"0, 0, LEFT, DEAD", "1, 1, LEFT, DEAD", "1, 2, LEFT, LEFT", "0, 0, ALIVE, ALIVE"})
   void shouldLetAFailureStandAgainstAGoodbyeOfUnknownOrder(
       long failed, long later, Verdict verdict, Verdict expected) {
