@@ -108,22 +108,27 @@ final class AllowedLosses {
 
   /**
    * Returns the times in which a client was DEAD while a partition lasted, and may have reached the
-   * other side.
+   * other side. An earlier DEAD or LEFT counts if that side could not keep the client's return.
    */
   static List<ExpectedAlerts.Period> deadBeyondPartition(
       History history, String id, long endMillis) {
     List<Event> events = history.events(id);
     List<ExpectedAlerts.Period> periods = new ArrayList<>();
-    for (Event dead : events.stream().filter(it -> it.is("DEAD")).toList()) {
+    for (Event dead : events.stream().filter(it -> it.is("DEAD") || it.is("LEFT")).toList()) {
       long untilMillis =
           events.stream()
               .filter(it -> it.atMillis() > dead.atMillis() && !it.is("DEAD") && !it.is("SUSPECT"))
               .mapToLong(Event::atMillis)
               .reduce(endMillis, Math::min);
-      history.outages(dead.atMillis(), dead.atMillis()).stream()
+      history.outages(dead.atMillis(), untilMillis).stream()
           .filter(it -> it.fault().kind() == NodeFault.Kind.PARTITION)
           .filter(
-              it -> dead.isPartial() || Story.isWithMinority(id) || hasLeftBefore(history, id, it))
+              it ->
+                  (dead.is("DEAD") && it.beginMillis() <= dead.atMillis())
+                      ? dead.isPartial()
+                          || Story.isWithMinority(id)
+                          || hasLeftBefore(history, id, it)
+                      : Story.isWithMinority(id) && restartsBehind(history, it))
           .map(
               it ->
                   new ExpectedAlerts.Period(
@@ -131,6 +136,12 @@ final class AllowedLosses {
           .forEach(periods::add);
     }
     return periods;
+  }
+
+  /** A node that restarts while it is cut off may hear no client, or lose what it has heard. */
+  private static boolean restartsBehind(History history, History.Outage partition) {
+    return history.outages(partition.beginMillis(), partition.healedMillis()).stream()
+        .anyMatch(it -> it.fault().kind().isRestart() && it.fault().hits(partition.fault().node()));
   }
 
   /** The others cannot know that a node which was down or frozen is back behind a partition. */

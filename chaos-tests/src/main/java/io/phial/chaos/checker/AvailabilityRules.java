@@ -79,7 +79,8 @@ final class AvailabilityRules {
     }
     for (String group : history.groups()) {
       Act declared = history.acts(group).get(0);
-      if (declared.isAcknowledged()) {
+      if (declared.isAcknowledged()
+          && !AllowedLosses.isWronglyDated(history, declared.beginMillis(), declared.endMillis())) {
         List<GroundTruth> members = idsOf(group + "/").map(clients::get).toList();
         check(group + "/", GroundTruth.ofGroup(members, declared.endMillis(), endMillis));
       }
