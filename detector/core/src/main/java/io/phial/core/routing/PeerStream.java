@@ -251,7 +251,16 @@ final class PeerStream {
 
   void onPacket(StreamPacket packet, long nowNanos) {
     String via = packet.relay();
-    if (packet.fromIncarnation() < peerIncarnation) {
+    long from = packet.fromIncarnation();
+    boolean isForEarlierStream =
+        packet.toIncarnation() != 0 && packet.toIncarnation() != incarnation;
+    if (from < peerIncarnation) {
+      return;
+    } else if (from > peerIncarnation && peerIncarnation != 0 && isForEarlierStream) {
+      // It may be a late packet of a process whose clock was ahead. One that still runs answers.
+      host.transmit(
+          via == null ? peer : via,
+          new StreamPacket(selfId, peer, null, incarnation, from, 0, nowNanos, 0, null));
       return;
     }
     if (via == null) {

@@ -305,6 +305,41 @@ class PeerStreamTest {
     assertThat(b.numbers()).containsExactly(1L);
   }
 
+  @Test
+  void shouldIgnoreALatePacketOfAnEarlierProcessWhoseClockWasAhead() {
+    a = new End("a", 9, 0);
+    a.offer(0);
+    pass(1_000);
+    StreamPacket late =
+        recorded.stream().filter(it -> it.from().equals("a") && it.batch() != null).toList().get(0);
+    a = new End("a", 2, 77);
+    b = new End("b", 2, 5);
+    a.offer(1);
+    pass(1_000);
+    b.stream.onPacket(late, b.now());
+    a.offer(2);
+    pass(100);
+    assertThat(b.restarts).isZero();
+    assertThat(b.numbers()).containsExactly(1L, 2L);
+  }
+
+  @Test
+  void shouldMeetARestartedPeerThatHasFirstHeardOfAnEarlierStream() {
+    b.offer(0);
+    pass(1_000);
+    StreamPacket late = recorded.stream().filter(it -> it.from().equals("b")).toList().get(0);
+    b = new End("b", 2, 5);
+    b.offer(1);
+    pass(1_000);
+    a = new End("a", 2, 77);
+    a.stream.onPacket(late, a.now());
+    flights.clear();
+    pass(2_000);
+    a.offer(2);
+    pass(100);
+    assertThat(b.numbers()).containsExactly(2L);
+  }
+
   @ParameterizedTest
   @ValueSource(
       longs = {0, Long.MAX_VALUE, Long.MIN_VALUE, Long.MAX_VALUE - 3_000_000_000L, -3_000_000_000L})
