@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
@@ -74,6 +75,9 @@ public final class EventService {
   private final long startMillis;
 
   private volatile boolean isCheckDue;
+
+  /** The ticks until the owners have loaded the rows that came last. */
+  private final AtomicInteger loadTicks = new AtomicInteger();
 
   // Only the replicated store's loop uses these.
   private int wholeTicks;
@@ -142,6 +146,7 @@ public final class EventService {
 
   private void onRows(List<Row> rows) {
     if (rows.stream().anyMatch(this::isByOtherOwner)) {
+      loadTicks.set(SETTLE_TICKS);
       isCheckDue = true;
     }
 
@@ -243,6 +248,7 @@ public final class EventService {
     } else {
       journal.onCutOff(replicatedStore.clock());
     }
+    boolean isLoading = loadTicks.updateAndGet(left -> Math.max(0, left - 1)) > 0;
     boolean isWhole =
         !now.impaired()
             && !isPartial(false)
@@ -257,7 +263,7 @@ public final class EventService {
       wholeSinceClock = replicatedStore.clock();
     } else if (++wholeTicks >= SETTLE_TICKS && replicatedStore.completeClock() >= wholeSinceClock) {
       wholeTicks = 0;
-      isCheckDue = false;
+      isCheckDue = isLoading;
       journal.lastInHistory(replicatedStore.epochMillis()).values().stream()
           .filter(last -> slots.isMine(Slots.slotOf(last.id())))
           .sorted(Comparator.comparing(VerdictEvent::id))

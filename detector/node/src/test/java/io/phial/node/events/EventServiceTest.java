@@ -276,6 +276,20 @@ class EventServiceTest {
   }
 
   @Test
+  void shouldCorrectAVerdictThatChangesSoonAfterTheLastOfSeveralRowsHasArrived() {
+    String client = ShardsFixture.idOf(view, "n1", 0);
+    n1.shards.register(ShardsFixture.udp(client));
+    n3.say(client, "ALIVE");
+    pass(4);
+    n3.say(client, "ALIVE");
+    pass(2);
+    // As if the owner had only now loaded that row's state: its verdict changes without an event.
+    n1.shards.pass(Duration.ofSeconds(30));
+    pass(30);
+    assertThat(n2.read()).endsWith(client + " DEAD");
+  }
+
+  @Test
   void shouldPassOverARowThatIsNoEvent() {
     n1.process.replicatedStore.append(
         ReplicationLane.VERDICTS, new Row.Text("client", "x", "DEAD", "{}"), 1);
