@@ -149,6 +149,12 @@ final class ConnectionReportHandler extends ReportHandler {
   }
 
   Reply onClosed(Delivery delivery, Report.Closed closed, int row, long nowNanos) {
+    if (shard.verdict(row) == Verdict.LEFT
+        && !shard.jobs().contains(row)
+        && !senders.isFromHolder(delivery, row)) {
+      // The client may have come back on this connection. Its access node then describes that.
+      return Status.UNKNOWN;
+    }
     // After a takeover or a stall the connection is unknown, but nothing newer has been heard.
     boolean isUnheard =
         senders.holder(row) == null

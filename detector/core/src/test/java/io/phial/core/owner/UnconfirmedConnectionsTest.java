@@ -2,6 +2,7 @@ package io.phial.core.owner;
 
 import static io.phial.Verdict.ALIVE;
 import static io.phial.Verdict.DEAD;
+import static io.phial.Verdict.LEFT;
 import static io.phial.common.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A new client connects and ends while its owner hangs. Only the next owner can hear of it. */
 class UnconfirmedConnectionsTest {
@@ -102,18 +104,50 @@ class UnconfirmedConnectionsTest {
     assertThat(f.verdicts()).isEmpty();
   }
 
+  @ParameterizedTest
+  @MethodSource("cases")
+  void shouldReportAHangAfterARestartAtSuchANode(Case it) {
+    f.n3.connect(tcp(1)).goodbye();
+    f.pass(5_000);
+    connect(it, 2);
+    access(it).router.onOwnDeath(f.now);
+    takeOver(it);
+    assertThat(f.verdicts()).endsWith(DEAD);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, 1, 2})
+  void shouldNotReviveAClientThatHasLeftElsewhereSince(long incarnation) {
+    f.n1.isFrozen = true;
+    f.everySecond(5, f.n3.connect(tcp(Math.min(1, incarnation)))::beat);
+    f.n3.router.onOwnDeath(f.now);
+    f.n3.isFrozen = true;
+    f.kill(f.n1);
+    f.pass(3_000);
+    f.n2.connect(tcp(incarnation)).goodbye();
+    f.n3.isFrozen = false;
+    f.gossip();
+    f.adopt(f.next("n2", "n3"));
+    f.pass(60_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
+
   private Node access(Case it) {
     return it.isAtNextOwner ? f.n2 : f.n3;
   }
 
   private Connection connect(Case it) {
+    return connect(it, 1);
+  }
+
+  private Connection connect(Case it, long incarnation) {
     Node access = access(it);
     f.n1.isFrozen = true;
     if (it.isSecond) {
-      access.connect(tcp(1)).close();
+      access.connect(tcp(incarnation)).close();
       f.pass(4_000);
     }
-    Connection client = access.connect(tcp(1), it.hasStalled ? 3 * SECOND : 0);
+    Connection client = access.connect(tcp(incarnation), it.hasStalled ? 3 * SECOND : 0);
     f.everySecond(5, client::beat);
     assertThat(client.calls).isEmpty();
     f.pass(990);
