@@ -48,11 +48,13 @@ final class ConnectionReportHandler extends ReportHandler {
         Math.min(
             Report.AGE_NANOS_MAX,
             SECOND + (intervalNanos > 0 ? intervalNanos : ShardOptions.UNDECLARED_INTERVAL_NANOS));
-    // One node reads its connections in the order of their age, even after a stall.
+    // One node reads its connections in the order of their age, even after a stall. But it may
+    // send an opening again after a later one.
     boolean isNextAtSameNode =
         rival != null
             && !open.isRepeat()
             && open.openNanos() < StallDetector.STALL_NANOS
+            && delivery.readNanos() - rival.openedNanos() >= 0
             && rival.node().equals(delivery.origin());
     if (rival != null && !isNextAtSameNode && rival.openedNanos() - openedNanos > 0) {
       long silenceNanos = shard.silenceNanos(row, delivery.readNanos());

@@ -132,6 +132,20 @@ class UnconfirmedConnectionsTest {
     assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
   }
 
+  @Test
+  void shouldNotDisturbAClientThatHasReturnedToSuchANode() {
+    connect(new Case(false, false, false, false, false));
+    f.n3.router.onOwnDeath(f.now);
+    f.store = ClusterFixture.Store.SLOW;
+    f.kill(f.n1);
+    Connection next = f.n3.connect(tcp(1));
+    f.store = ClusterFixture.Store.UP;
+    f.pass(1_000);
+    assertThat(next.calls).isEmpty();
+    f.everySecond(30, next::beat);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+  }
+
   private Node access(Case it) {
     return it.isAtNextOwner ? f.n2 : f.n3;
   }
