@@ -154,6 +154,11 @@ final class PeerStream {
     reportedNanos = nowNanos;
   }
 
+  /** Sends one tick, even if the stream is idle. */
+  void tickOnce() {
+    needsTick = true;
+  }
+
   private void makeRoom(int usedBytes, long nowNanos) {
     open.position(usedBytes);
     if (open.capacity() < StreamPacket.MESSAGES_BYTES_MAX) {

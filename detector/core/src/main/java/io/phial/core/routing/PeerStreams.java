@@ -30,6 +30,7 @@ final class PeerStreams implements PeerStream.Host {
   private List<String> reachable = List.of();
   private long lastIncarnation;
   private int relaysTried;
+  private long toldEpoch;
   private long behindSinceNanos;
   private boolean isBehind;
 
@@ -90,6 +91,11 @@ final class PeerStreams implements PeerStream.Host {
   }
 
   void flush(long watermarkNanos, long epoch, long nowNanos) {
+    if (epoch != toldEpoch) {
+      // Only a batch shows a node that its view is old, and an idle stream has none.
+      toldEpoch = epoch;
+      reachable.forEach(peer -> Objects.requireNonNull(to(peer, nowNanos)).tickOnce());
+    }
     boolean isAnyAhead = false;
     for (PeerStream stream : streams.values()) {
       stream.flush(watermarkNanos, epoch, nowNanos);

@@ -272,6 +272,11 @@ final class ClusterFixture {
 
   /** Stops a node, declares it DEAD and gives its slots to the others. */
   void kill(Node node) {
+    kill(node, new Node[0]);
+  }
+
+  /** As above, but some nodes miss the new view. */
+  void kill(Node node, Node... late) {
     node.isFrozen = true;
     dead.add(node.id);
     events.removeAll(node.unwrittenEvents);
@@ -281,7 +286,8 @@ final class ClusterFixture {
             view.nodes().stream()
                 .map(NodeInfo::id)
                 .filter(id -> !id.equals(node.id))
-                .toArray(String[]::new)));
+                .toArray(String[]::new)),
+        late);
   }
 
   /** Drops all packets in one direction. */

@@ -186,6 +186,18 @@ class TakeoverTest {
   }
 
   @Test
+  void shouldTellANodeThatItStillForwardsBeatsToADeadOwner() {
+    Connection client = f.n3.connect(tcp(1));
+    f.everySecond(30, client::beat); // The streams that carry no beats fall idle.
+    f.kill(f.n1, f.n3);
+    for (int i = 0; i < 30 && client.calls.isEmpty(); i++) {
+      f.everySecond(1, client::beat);
+    }
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+    assertThat(client.calls).containsExactly("starting");
+  }
+
+  @Test
   void shouldStopAPausingNodeFromJudgingBeforeItHasTheView() {
     Connection client = f.n3.connect(tcp(1));
     f.everySecond(5, client::beat);
