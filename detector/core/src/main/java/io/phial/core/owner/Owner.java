@@ -1211,6 +1211,7 @@ public final class Owner {
     if (stored != null
         && !own.isOver()
         && (isEndOf(stored, own.spec().session(), own.sequence())
+            || isGoodbyeAfter(stored, own)
             || (stored.verdict() == Verdict.DEAD && shard.isPastDeadline(row, nowNanos)))) {
       // As in isDeadEvenSo, but the later beat is this owner's.
       return true;
@@ -1243,6 +1244,14 @@ public final class Owner {
         && session == record.spec().session()
         && sequence != 0
         && sequence <= record.sequence();
+  }
+
+  /** A stall dates a goodbye early, but an incarnation ends after its beats. */
+  private static boolean isGoodbyeAfter(ClientRecord record, ClientRecord running) {
+    return record.verdict() == Verdict.LEFT
+        && record.spec().incarnation() != 0
+        && record.spec().incarnation() == running.spec().incarnation()
+        && running.lastSeenEpochMillis() <= record.statedEpochMillis();
   }
 
   private void restoreService(

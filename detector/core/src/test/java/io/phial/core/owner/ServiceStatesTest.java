@@ -194,6 +194,17 @@ class ServiceStatesTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"1, 1, 0, LEFT", "1, 1, 2000, DEAD", "2, 1, 0, DEAD", "0, 0, 0, DEAD"})
+  void shouldNotRefuteSuchAGoodbyeWithBeatsThatItsOwnerHasHeard(
+      long beating, long leaving, long readAgoMillis, Verdict expected) {
+    f.everySecond(5, () -> f.n3.request(http(udp(beating))));
+    long readEpochMillis = f.n1.epochMillisAt(f.now) - readAgoMillis;
+    f.receive(record(leaving, LEFT).with(LEFT, null, readEpochMillis), 3_000);
+    f.pass(30_000);
+    assertThat(f.verdict()).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
   @CsvSource({"0, 0, LEFT, DEAD", "1, 1, LEFT, DEAD", "1, 2, LEFT, LEFT", "0, 0, ALIVE, ALIVE"})
   void shouldLetAFailureStandAgainstAGoodbyeOfUnknownOrder(
       long failed, long later, Verdict verdict, Verdict expected) {
