@@ -107,6 +107,26 @@ public final class Job {
     deadlineBeforeJumpMillis = deadlineMillis;
   }
 
+  /**
+   * Keeps the time of day of the last report, if a step back of the wall clock would put that
+   * report before the run that it was for. A job that is on time would then be overdue at once. A
+   * report that the step leaves in the future always moves with it.
+   */
+  public void keepLastRun(long stepMillis, ShardClock clock) {
+    long nowMillis = clock.epochMillisAt(clock.nowNanos());
+    long lastMillis = clock.epochMillisAt(lastNanos);
+    long beforeMillis = lastMillis - stepMillis;
+    if (cron == null || isRunning || stepMillis >= 0 || beforeMillis > nowMillis) {
+      return;
+    }
+    long nextMillis = cron.nextMillis(beforeMillis + EARLY_MILLIS);
+    if (nextMillis > nowMillis - stepMillis
+        && nextMillis > cron.nextMillis(lastMillis + EARLY_MILLIS)) {
+      lastNanos -= stepMillis * MILLI;
+      forgetNextRun();
+    }
+  }
+
   /** Sets {@link #missedBeforeRun()}. */
   public void setMissedBeforeRun(long runs) {
     missedBeforeRun = runs;

@@ -665,6 +665,7 @@ public final class Shard {
    */
   public void onClockStep(int row, long stepMillis) {
     Job job = Objects.requireNonNull(clients.jobs().of(row));
+    job.keepLastRun(stepMillis, clock);
     if (job.deadlineBeforeJumpMillis() == 0 && job.hasDeadline()) {
       job.onClockJump(
           Math.max(

@@ -512,6 +512,25 @@ class JobRunsTest {
     assertThat(f.verdict()).isEqualTo(DEAD);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void shouldNotAskAgainForARunWhenTheClockIsSetBack(boolean isTakenOver) {
+    ClientSpec job = ClientSpec.of(ID).withSchedule(new Schedule("*/5 * * * *", "", 0, SECOND, 0));
+    report(job, SUCCESS);
+    f.pass(100_000);
+    f.stepMillis = -20_000;
+    if (isTakenOver) {
+      f.jobsStepMillis = f.stepMillis;
+      f.kill(f.n1);
+      f.jobsStepMillis = 0;
+    }
+    f.pass(215_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+    assertThat(f.owner().owner.shard().blindness(f.now)).isEmpty();
+    f.pass(10_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
   @Test
   void shouldMissAFirstRunThatWasDueBeforeTheSavedRecordCameBack() {
     f.pass(90_000);
