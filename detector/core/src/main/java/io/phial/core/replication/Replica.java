@@ -70,7 +70,6 @@ public final class Replica {
 
   private long clockAtStart;
   private long lastStamp;
-  private long savedClock;
 
   /** How far the clock was ahead of the time of day in the last fact on the disk. */
   private long savedLeadMicros;
@@ -94,7 +93,6 @@ public final class Replica {
 
   /** Continues from a disk. Call it before the first row is written. */
   public synchronized void load(DiskState disk, long nowNanos) {
-    savedClock = disk.clock();
     savedLeadMicros =
         disk.rows().stream()
             .max(Comparator.comparingLong(Row::clock))
@@ -112,10 +110,10 @@ public final class Replica {
    * Until then, the clock lacks the time for which this node was down.
    */
   public synchronized void startClock(long epochMillis, long nowNanos) {
-    long wallMicros = epochMillis * 1_000;
     // If a wrong wall clock has once moved this clock ahead, the nodes that kept running still have
     // that lead. Without it, their earlier rows would supersede this node's later ones.
-    observe(wallMicros + (savedClock > wallMicros ? Math.max(0, savedLeadMicros) : 0), nowNanos);
+    // If none kept running, its loss would look like a step of the wall clock, and delay jobs.
+    observe(epochMillis * 1_000 + Math.max(0, savedLeadMicros), nowNanos);
   }
 
   /**
