@@ -208,6 +208,7 @@ public final class AlertTable {
    * The present state of the cluster.
    *
    * @param metGroups the groups that have their minimum
+   * @param doubtedGroups the keys of those that need a SUSPECT or UNKNOWN member for it
    * @param wellNodes the nodes that are alive or have left in order
    * @param silentNodes the live nodes that have not answered
    * @param hasMinimum whether a group with a minimum covers an id
@@ -217,6 +218,7 @@ public final class AlertTable {
       ScanResult clients,
       List<Condition> conditions,
       List<Condition> metGroups,
+      Set<String> doubtedGroups,
       Set<String> wellNodes,
       List<String> silentNodes,
       Predicate<String> hasMinimum,
@@ -951,8 +953,9 @@ public final class AlertTable {
         entry.unlistedAtMillis != 0 && nowMillis - entry.unlistedAtMillis >= UNLISTED_MILLIS_MAX;
     // Its silence may yet turn out to be an outage.
     boolean isSilentAgain =
-        entry.awaitsSteadyClient()
-            && present.clients.watched().get(entry.subject) == Health.UNCERTAIN;
+        present.doubtedGroups.contains(entry.key)
+            || (entry.awaitsSteadyClient()
+                && present.clients.watched().get(entry.subject) == Health.UNCERTAIN);
     if (!present.isPartial() && ((isSteady && !isSilentAgain) || isGivenUp)) {
       if (isGivenUp) {
         entry.ending = Ending.GIVEN_UP;

@@ -23,8 +23,8 @@ import java.util.Set;
 
 /**
  * Finds the failing clients of one shard for the alerts. It looks up the watched clients for each
- * answer. To find others, it scans the rows in short turns, while any client is DEAD and for at
- * most a tenth of the time. Shard thread only.
+ * answer. To find others, it scans the rows in short turns, while any client is DEAD or may hold up
+ * a group's alert, and for at most a tenth of the time. Shard thread only.
  */
 public final class FailureScan {
   private static final int ROWS_PER_CHUNK = 2_048;
@@ -44,9 +44,10 @@ public final class FailureScan {
   private final class Pass {
     final FailureCounts failureCounts = new FailureCounts(countsSize);
     final Map<String, Members> members = new HashMap<>();
+    final Map<String, Integer> doubted = new HashMap<>();
     final long startNanos;
     int bound;
-    int deadSeen;
+    int rowsRead;
 
     Pass(long startNanos) {
       this.startNanos = startNanos;
@@ -57,9 +58,11 @@ public final class FailureScan {
   private final HealthEvaluator health;
   private final int countsSize;
   private Set<String> watched = Set.of();
+  private Set<String> alertedGroups = Set.of();
   private Pass pass;
   private List<FailureCounts.Count> scanned = List.of();
   private Map<String, Members> scannedMembers = Map.of();
+  private Map<String, Integer> doubted = Map.of();
   private boolean hasScanned;
   private long restUntilNanos;
 
@@ -74,6 +77,7 @@ public final class FailureScan {
   /** Returns what the shard finds. If it {@link #isScanning} afterwards, call {@link #scanMore}. */
   public ScanResult find(AlertTable.ScanRequest interest, long nowNanos) {
     watched = interest.watched();
+    alertedGroups = interest.groups();
     Map<String, Health> states = new HashMap<>();
     Map<String, Explanation> explanations = new HashMap<>();
     for (String id : watched) {
@@ -96,7 +100,12 @@ public final class FailureScan {
         .limit(countsSize / 64)
         .forEach(id -> explanations.put(id, explain(shard.rowOf(id), id, nowNanos)));
     return new ScanResult(
-        news, states, explanations, members(interest, nowNanos), shard.blindness(nowNanos));
+        news,
+        states,
+        explanations,
+        members(interest, nowNanos),
+        shard.blindness(nowNanos),
+        doubted);
   }
 
   /** Returns whether a pass over the rows is unfinished. */
@@ -111,8 +120,8 @@ public final class FailureScan {
 
   /** Takes one short turn of the pass. */
   public void scanMore(long nowNanos) {
-    pass.deadSeen = 0;
-    for (int i = 0; i < CHUNKS_PER_TURN_MAX && pass.deadSeen < ROWS_PER_CHUNK / 2; i++) {
+    pass.rowsRead = 0;
+    for (int i = 0; i < CHUNKS_PER_TURN_MAX && pass.rowsRead < ROWS_PER_CHUNK / 2; i++) {
       pass.bound = shard.forEachRowBelow(pass.bound, ROWS_PER_CHUNK, row -> look(row, nowNanos));
     }
     if (!isScanning()) {
@@ -120,6 +129,7 @@ public final class FailureScan {
       restUntilNanos = nowNanos + restNanos;
       scanned = pass.failureCounts.counts();
       scannedMembers = pass.members;
+      doubted = pass.doubted;
       hasScanned = true;
     }
   }
@@ -132,14 +142,23 @@ public final class FailureScan {
         count(row, id, nowNanos);
       }
     }
-    pass.bound = shard.count(Verdict.DEAD) == 0 ? 0 : Integer.MAX_VALUE;
+    int doubts =
+        alertedGroups.isEmpty() ? 0 : shard.count(Verdict.SUSPECT) + shard.count(Verdict.UNKNOWN);
+    pass.bound = shard.count(Verdict.DEAD) + doubts == 0 ? 0 : Integer.MAX_VALUE;
     scanMore(nowNanos);
   }
 
   private void look(int row, long nowNanos) {
-    if (shard.verdict(row) == Verdict.DEAD) {
-      pass.deadSeen++;
+    Verdict verdict = shard.verdict(row);
+    if (verdict == Verdict.DEAD) {
+      pass.rowsRead++;
       count(row, shard.id(row), nowNanos);
+    } else if (verdict != Verdict.ALIVE && verdict != Verdict.LEFT && !alertedGroups.isEmpty()) {
+      pass.rowsRead++;
+      String id = shard.id(row);
+      health.expected().groupsOf(id).stream()
+          .filter(group -> alertedGroups.contains(group) && health.isLiveMember(row, id, nowNanos))
+          .forEach(group -> pass.doubted.merge(group, 1, Integer::sum));
     }
   }
 

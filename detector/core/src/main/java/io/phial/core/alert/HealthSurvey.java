@@ -196,6 +196,7 @@ public record HealthSurvey(
                 .toList());
     List<Condition> conditions = new ArrayList<>();
     List<Condition> metGroups = new ArrayList<>();
+    Set<String> doubtedGroups = new HashSet<>();
     Map<String, Impact> lostWithMachine = new HashMap<>();
     for (Group group : groups) {
       if (group.managed != null && group.id.startsWith(PodIds.LOST_NODES)) {
@@ -209,6 +210,9 @@ public record HealthSurvey(
           clients.members().getOrDefault(group.id, ScanResult.Members.NONE);
       if (group.live >= group.min) {
         metGroups.add(condition(group, "has its minimum again", failing, 0));
+        if (group.live - clients.doubted().getOrDefault(group.id, 0) < group.min) {
+          doubtedGroups.add(Alert.GROUP + group.id);
+        }
       }
       // A live node that does not answer still has its members.
       boolean isShort = group.live < group.min && (silent.isEmpty() || coverage == Coverage.WHOLE);
@@ -258,6 +262,7 @@ public record HealthSurvey(
         clients,
         conditions,
         metGroups,
+        doubtedGroups,
         wellNodes,
         silent,
         expected::hasMinimum,

@@ -26,13 +26,15 @@ import org.jspecify.annotations.Nullable;
  * @param members by group, the failing members of the groups that were asked about, and of managed
  *     groups with one that fails in place
  * @param blindness why verdicts are overdue, by cause
+ * @param doubted by group that was asked about, how many live members are SUSPECT or UNKNOWN
  */
 public record ScanResult(
     List<FailureCounts.Count> failing,
     Map<String, Health> watched,
     Map<String, Explanation> explanations,
     Map<String, Members> members,
-    List<ProlongedBlindness> blindness) {
+    List<ProlongedBlindness> blindness,
+    Map<String, Integer> doubted) {
 
   /**
    * Why a client is failing.
@@ -169,6 +171,17 @@ public record ScanResult(
     explanations = Map.copyOf(explanations);
     members = Map.copyOf(members);
     blindness = List.copyOf(blindness);
+    doubted = Map.copyOf(doubted);
+  }
+
+  /** Creates a result without doubted members. */
+  public ScanResult(
+      List<FailureCounts.Count> failing,
+      Map<String, Health> watched,
+      Map<String, Explanation> explanations,
+      Map<String, Members> members,
+      List<ProlongedBlindness> blindness) {
+    this(failing, watched, explanations, members, blindness, Map.of());
   }
 
   /** Returns what the record of a job says about a failed run, whatever has happened since. */
@@ -190,7 +203,9 @@ public record ScanResult(
     Map<String, Health> watched = new HashMap<>();
     Map<String, Explanation> explanations = new HashMap<>();
     Map<String, Members> members = new HashMap<>();
+    Map<String, Integer> doubted = new HashMap<>();
     for (ScanResult part : parts) {
+      part.doubted.forEach((group, own) -> doubted.merge(group, own, Integer::sum));
       failing.addAll(part.failing);
       part.watched.forEach(
           (id, health) ->
@@ -204,6 +219,6 @@ public record ScanResult(
     List<ProlongedBlindness> blindness =
         parts.stream().flatMap(part -> part.blindness.stream()).toList();
     return new ScanResult(
-        failing, watched, explanations, members, ProlongedBlindness.sum(blindness));
+        failing, watched, explanations, members, ProlongedBlindness.sum(blindness), doubted);
   }
 }

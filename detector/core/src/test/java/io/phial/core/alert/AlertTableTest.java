@@ -60,6 +60,7 @@ class AlertTableTest {
               found,
               conditions,
               List.of(),
+              Set.of(),
               wellNodes,
               List.of(),
               id -> id.startsWith(groupWithMinimum),

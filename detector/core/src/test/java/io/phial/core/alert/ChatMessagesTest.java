@@ -61,7 +61,15 @@ class ChatMessagesTest {
         });
     var found = new ScanResult(failureCounts.counts(), states, Map.of(), Map.of(), List.of());
     return new AlertTable.Input(
-        found, List.of(), List.of(), Set.of(), List.of(), id -> false, id -> false, Coverage.WHOLE);
+        found,
+        List.of(),
+        List.of(),
+        Set.of(),
+        Set.of(),
+        List.of(),
+        id -> false,
+        id -> false,
+        Coverage.WHOLE);
   }
 
   private List<String> heard() {

@@ -264,6 +264,23 @@ class FromBeatToChatTest {
   }
 
   @Test
+  void shouldNotCloseTheAlertOfAGroupThatOwesItsMinimumToADoubtedMember() {
+    minimums.put("shop/web", 2);
+    start("shop/web/a", "shop/web/b");
+    pass(30);
+    fail("shop/web/b", "crashed");
+    pass(60);
+    start("shop/web/c");
+    pass(24);
+    beating.remove("shop/web/c");
+    pass(120);
+    assertThat(news()).containsExactly("OPENED group:shop/web");
+    start("shop/web/d");
+    pass(2 * STEADY_SECONDS);
+    assertThat(news()).endsWith("CLOSED group:shop/web");
+  }
+
+  @Test
   void shouldGiveAManagedGroupOneAlertForAHungMemberAndItsCause() {
     manage("", "shop/web/a", "shop/web/b");
     pass(30);
