@@ -154,7 +154,16 @@ public final class Checker {
 
   private void checkEvents() {
     for (Event event : events) {
-      if ((event.is(DEAD) || event.is(LEFT)) && !isTrue(event.verdict(), event.atMillis())) {
+      // A correction may say again that a job is DEAD, while a run goes on that has no result yet.
+      Event before = lastBefore(event.atMillis());
+      boolean isRepeat =
+          isJob()
+              && event.reason().endsWith(ExpectedAlerts.CORRECTION)
+              && before != null
+              && before.is(event.verdict());
+      if ((event.is(DEAD) || event.is(LEFT))
+          && !isRepeat
+          && !isTrue(event.verdict(), event.atMillis())) {
         faultThatHid(event)
             .ifPresentOrElse(it -> checkTakenBack(event, it), () -> checkFalseVerdict(event));
       }
@@ -219,6 +228,13 @@ public final class Checker {
         mustHold(act)
             && (act.action().isLeaving() || act.action() == Action.FAILURE)
             && !isCutOff(act.beginMillis(), act.endMillis());
+    Event last = lastBefore(fromMillis);
+    if (!isSaid
+        && last != null
+        && (last.is(DEAD) || last.is(LEFT))
+        && AllowedLosses.isLostInCrash(history, last)) {
+      return false;
+    }
     return !act.action().isBeating() && (isSaid ? act.endMillis() : limitMillis(act)) < fromMillis;
   }
 

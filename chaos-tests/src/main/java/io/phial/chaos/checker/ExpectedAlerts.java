@@ -24,7 +24,7 @@ final class ExpectedAlerts {
   private static final Set<Action> ENDS_OF_RUNS =
       Set.of(Action.CRASH, Action.FAILURE, Action.HANG, Action.MOVE);
 
-  private static final String CORRECTION = "the previous verdict came from a node that knew less";
+  static final String CORRECTION = "the previous verdict came from a node that knew less";
   private static final long CORRECTION_MILLIS = 10_000;
   private static final long SAMPLE_MILLIS = 1_000;
   private static final String DEAD = "DEAD";
