@@ -38,6 +38,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -801,7 +803,23 @@ public final class Owner {
     saveChanges(nowNanos);
   }
 
+  /** Another node may have published the goodbye already, so no suspicion must follow that. */
+  private void dropSuspicionsBeforeGoodbyes() {
+    Set<String> left = new HashSet<>();
+    for (Iterator<VerdictChange> all = verdicts.descendingIterator(); all.hasNext(); ) {
+      VerdictChange change = all.next();
+      if (left.remove(change.id()) && change.to() == Verdict.SUSPECT) {
+        all.remove();
+      } else if (change.to() == Verdict.LEFT) {
+        left.add(change.id());
+      }
+    }
+  }
+
   private void publishVerdicts(long nowNanos) {
+    if (verdicts.size() > 1) {
+      dropSuspicionsBeforeGoodbyes();
+    }
     for (VerdictChange change = verdicts.poll(); change != null; change = verdicts.poll()) {
       int row = shard.rowOf(change.id());
       if (change.to() == Verdict.DEAD && change.evidence() != Evidence.REPORTED) {

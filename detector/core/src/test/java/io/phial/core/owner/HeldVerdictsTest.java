@@ -2,6 +2,7 @@ package io.phial.core.owner;
 
 import static io.phial.Verdict.ALIVE;
 import static io.phial.Verdict.DEAD;
+import static io.phial.Verdict.LEFT;
 import static io.phial.Verdict.SUSPECT;
 import static io.phial.common.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.ID;
@@ -45,6 +46,19 @@ class HeldVerdictsTest {
     ClusterFixture undisturbed = new ClusterFixture();
     undisturbed.everySecond(43, undisturbed.n3.connect(tcp(1))::beat);
     assertThat(millisUntilDead(f)).isLessThan(millisUntilDead(undisturbed) + 1_000);
+  }
+
+  @Test
+  void shouldNotPublishASuspicionThatAGoodbyeHasRefutedBehindTheFence() {
+    Connection client = f.n1.connect(tcp(1));
+    f.everySecond(5, client::beat);
+    f.n1.isFrozen = true;
+    f.pass(2_500);
+    f.n1.isFrozen = false;
+    client.close();
+    f.n3.request(goodbye());
+    f.pass(10_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
   }
 
   @Test
