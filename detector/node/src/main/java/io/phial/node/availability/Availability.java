@@ -205,6 +205,12 @@ public record Availability(
           keepOutage(states, downSinceMillis, step);
         }
         downSinceMillis = state == State.DOWN ? sinceMillis : Long.MIN_VALUE;
+      } else if (state == State.UP
+          && isRepeat
+          && steps.get(0).knownUntilMillis() != 0
+          && sinceMillis < states.firstKey()) {
+        // The node that the logical clock puts first had started without the history.
+        states.put(sinceMillis, state);
       }
     }
     return states;

@@ -278,6 +278,12 @@ class AvailabilityTest {
   }
 
   @Test
+  void shouldKeepAFirstBeatThatTheLogicalClockPutsAfterALaterOne() {
+    assertThat(of(NONE, "80 UNKNOWN>ALIVE 60 80", "10 UNKNOWN>ALIVE"))
+        .isEqualTo(of(NONE, "10 UNKNOWN>ALIVE", "80 UNKNOWN>ALIVE 60 80"));
+  }
+
+  @Test
   void shouldNotCountTheUnknownEndOfAMisorderedOutageAsDown() {
     assertThat(of(NONE, "0 ALIVE", "80 ALIVE", "30 DEAD 0 20", "60 ALIVE 40 60"))
         .isEqualTo(of(NONE, "0 ALIVE", "30 DEAD 0 20", "60 ALIVE 40 60"));
