@@ -405,7 +405,18 @@ final class ClientJudge {
         ? rareFlags.maybePartitioned.get(row)
         : deadlines.blindTime(row).mayBeCutOff()
             || isUnheardSinceTakeover(row)
-            || blind.hasNodeGoneAfter(clients.lastHeardNanos(row));
+            || blind.hasNodeGoneAfter(clients.lastHeardNanos(row))
+            || mayHaveGoneToAwayNode(row);
+  }
+
+  /** A client that a node has sent away may have found the one that is out of reach. */
+  private boolean mayHaveGoneToAwayNode(int row) {
+    SilenceState silence = clients.silenceStateIfAny(row);
+    return blind.isNodeAway()
+        && silence != null
+        && silence.isDisconnected
+        && !silence.isStillConnected
+        && !clients.is(row, RowFlags.CLOSED);
   }
 
   private boolean isUnheardSinceTakeover(int row) {
@@ -420,6 +431,8 @@ final class ClientJudge {
   private String partitionReason(int row) {
     if (!mayBePartitioned(row)) {
       return "";
+    } else if (mayHaveGoneToAwayNode(row) && !isUnheardSinceTakeover(row)) {
+      return ClientReasonText.sentAway();
     }
     return isJob(row)
         ? ClientReasonText.mayBeElsewhere()

@@ -155,6 +155,10 @@ final class ClientReasonText {
     return "; no beat received since " + (takenOver ? "the takeover" : "a node became unreachable");
   }
 
+  static String sentAway() {
+    return "; it had to find another node, and may use one that is out of reach";
+  }
+
   static String accessNodeLost(String node) {
     return "was connected to node " + node + ", which is gone";
   }

@@ -27,8 +27,11 @@ import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.ClientIds;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests clients with connections, at their owner and at other nodes. */
 class ConnectionsTest {
@@ -43,6 +46,19 @@ class ConnectionsTest {
     assertThat(f.n1.snapshot().beats()).isEqualTo(2);
     f.everySecond(1, client::beat);
     assertThat(f.n1.snapshot().beats()).isEqualTo(3);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"REDIRECTED, true, true", "REDIRECTED, false, false", "LOST, true, false"})
+  void shouldDoubtTheDeathOfAClientThatWasSentAwayWhileANodeIsAway(
+      Report.Closed.Cause cause, boolean isAway, boolean isPartial) {
+    Connection client = f.n3.connect(tcp(1));
+    f.n1.owner.shard().blind().nodesAway(isAway ? Set.of("n2") : Set.of());
+    f.everySecond(10, client::beat);
+    client.close(cause);
+    f.pass(15_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertThat(f.lastEvent().isPartial()).isEqualTo(isPartial);
   }
 
   @Test
