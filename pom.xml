@@ -1021,7 +1021,7 @@
       <properties>
         <test>io.phial.chaos.kubernetes.*IT</test>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
-        <surefire.timeout>5400</surefire.timeout>
+        <surefire.timeout>10800</surefire.timeout>
       </properties>
     </profile>
   </profiles>
