@@ -171,7 +171,7 @@ public record ScanResult(
     explanations = Map.copyOf(explanations);
     members = Map.copyOf(members);
     blindness = List.copyOf(blindness);
-    doubted = Map.copyOf(doubted);
+    doubted = Map.copyOf(Objects.requireNonNullElse(doubted, Map.of()));
   }
 
   /** Creates a result without doubted members. */
