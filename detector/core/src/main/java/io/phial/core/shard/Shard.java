@@ -861,8 +861,9 @@ public final class Shard {
 
   /**
    * Returns whether the client may be alive beyond this node's reach. That is the case if no beat
-   * has arrived since a takeover, since a node went away, or since the client was sent away while a
-   * node is away. SUSPECT and DEAD verdicts for such a client are partial.
+   * has arrived since a takeover or since a node went away. It is also the case if the client had
+   * to find another node while one is out of reach. SUSPECT and DEAD verdicts for such a client are
+   * partial.
    */
   public boolean mayBePartitioned(int row) {
     storage.check(row);

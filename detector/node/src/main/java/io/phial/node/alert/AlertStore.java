@@ -229,7 +229,7 @@ final class AlertStore {
     if (fact == null || time == null) {
       return;
     } else if (replicatedStore.millisBeforeStart(fact) < 0
-        // A fact that this node has just migrated is old, but its clock may not have started yet.
+        // A migrated fact is old, but looks fresh until the logical clock has started.
         && !replicatedStore.isOwn(fact)
         && replicatedStore.clock() - fact.clock() < FRESH_MICROS) {
       long ageMillis = (replicatedStore.clock() - fact.clock()) / 1_000;
