@@ -447,7 +447,7 @@ public final class Checker {
       case MOVE ->
           isLostOnTheWay(act)
               ? act.beginMillis() + RECONNECT_MILLIS
-              : triesStoppedNodes(act) ? deadlines.earliestMillis(act) : NEVER;
+              : triesUnreachableNodes(act) ? deadlines.earliestMillis(act) : NEVER;
       case CRASH, HANG -> isCalm(act) ? deadlines.earliestMillis(act) : act.beginMillis();
       case FAILURE -> act.beginMillis();
       case GOODBYE, FORGET -> mustHold(act) ? NEVER : act.beginMillis();
@@ -465,11 +465,12 @@ public final class Checker {
         && isNearFault(move);
   }
 
-  /** True if a client spent its whole deadline on nodes that had left in order. */
-  private boolean triesStoppedNodes(Act move) {
+  /** True if a client spent its whole deadline on nodes that had left, or were cut off. */
+  private boolean triesUnreachableNodes(Act move) {
     return move.endMillis() > deadlines.earliestMillis(move)
-        && history.outages(move.beginMillis(), move.beginMillis()).stream()
-            .anyMatch(it -> it.is(NodeFault.Kind.SHRINK));
+        && (isCutOff(move.beginMillis(), move.beginMillis())
+            || history.outages(move.beginMillis(), move.beginMillis()).stream()
+                .anyMatch(it -> it.is(NodeFault.Kind.SHRINK)));
   }
 
   /** The next full minute may come at once, all the more if a clock steps. */
@@ -893,16 +894,20 @@ public final class Checker {
         .count();
   }
 
-  /** That is an allowed loss, but each repetition needs a fault as its reason. */
+  /**
+   * That is an allowed loss, but each repetition needs a fault as its reason. One fault may cause
+   * both a correction of the history and a repetition.
+   */
   private boolean mayBeToldTwice(List<Event> deaths) {
-    return IntStream.range(1, deaths.size())
-        .mapToObj(
-            i ->
-                history.outages(
-                    deaths.get(i - 1).atMillis() - NEAR_MILLIS, deaths.get(i).atMillis()))
-        .allMatch(
-            faults ->
-                faults.stream().anyMatch(it -> it.disruptsNodes() || it.is(NodeFault.Kind.CLOCK)));
+    Event before = deaths.get(0);
+    for (Event death : deaths.subList(1, deaths.size())) {
+      if (history.outages(before.atMillis() - NEAR_MILLIS, death.atMillis()).stream()
+          .noneMatch(it -> it.disruptsNodes() || it.is(NodeFault.Kind.CLOCK))) {
+        return false;
+      }
+      before = death.reason().contains(ExpectedAlerts.CORRECTION) ? before : death;
+    }
+    return true;
   }
 
   private void checkSnapshot(Snapshot snapshot, @Nullable Event last) {

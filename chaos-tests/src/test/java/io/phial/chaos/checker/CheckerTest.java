@@ -65,6 +65,34 @@ class CheckerTest {
     answeredAt(13).partial(20, "DEAD").event(25, "ALIVE").breaks(ACCURACY);
   }
 
+  @Test
+  void shouldAllowThatAlsoForAClientThatMovesBehindAPartition() {
+    movedUntil(25).partial(20, "DEAD").event(25, "ALIVE").breaks();
+    movedUntil(13).partial(20, "DEAD").event(25, "ALIVE").breaks(ACCURACY);
+  }
+
+  private static Client movedUntil(int at) {
+    Client client =
+        new Client(new History(false), "c7")
+            .says(0, START, 0, ACKNOWLEDGED, Protocol.HTTP)
+            .event(0, "ALIVE")
+            .partition(0)
+            .says(12, Action.MOVE, 0, ACKNOWLEDGED, Protocol.HTTP);
+    client.history.finish("c7", ACKNOWLEDGED, 0, at * 1_000L);
+    return client;
+  }
+
+  @Test
+  void shouldLetOneFaultExplainACorrectionAndTheRepeatThatFollowsIt() {
+    String correction = "silent; the previous verdict came from a node that knew less";
+    deadBeforeRestart().event(40, "DEAD", false, correction).event(41, "DEAD").breaks();
+    deadBeforeRestart().event(40, "DEAD").event(41, "DEAD").breaks(COMPLETENESS);
+  }
+
+  private static Client deadBeforeRestart() {
+    return running().does(10, HANG).event(16, "DEAD").fault(NodeFault.Kind.KILL, 17, 30);
+  }
+
   private static Client answeredAt(int at) {
     Client client = new Client(new History(false), "c3").partition(0).starts(12).event(13, "ALIVE");
     client.history.finish("c3", ACKNOWLEDGED, 0, at * 1_000L);
@@ -673,7 +701,11 @@ class CheckerTest {
     }
 
     Client says(int at, Action action, int silence, Outcome outcome) {
-      Story.Step step = new Story.Step(action, Protocol.TCP, 0, silence * 1_000L, 0, timing);
+      return says(at, action, silence, outcome, Protocol.TCP);
+    }
+
+    Client says(int at, Action action, int silence, Outcome outcome, Protocol protocol) {
+      Story.Step step = new Story.Step(action, protocol, 0, silence * 1_000L, 0, timing);
       history.begin(id, History.Act.begun(step, 0, at * 1_000L));
       history.finish(id, outcome, 0, at * 1_000L);
       return this;
