@@ -160,6 +160,20 @@ public final class CheckTable {
     entry.countedMillis = 0;
   }
 
+  /**
+   * Returns how long before an instant a service has had these results, if its checks have kept
+   * their period. That is 0 without earlier results to count from.
+   */
+  public long lateNanos(int row, CheckResults told, long atNanos) {
+    Entry entry = entry(row);
+    if (entry == null || entry.incarnation != clients.incarnation(row)) {
+      return 0;
+    }
+    double checks = told.count() - entry.window.results().count();
+    double nanos = atNanos - entry.window.atNanos() - checks * told.periodMillis() * MILLI;
+    return Math.max(0, (long) nanos);
+  }
+
   /** Takes the results that a service has reported itself, unless they are old. */
   public void put(int row, CheckResults told, long atNanos, long waitedNanos) {
     Entry entry = entry(row);

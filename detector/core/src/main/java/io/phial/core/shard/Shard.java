@@ -173,8 +173,10 @@ public final class Shard {
       int row, CheckResults results, long atNanos, long waitedNanos, long nowNanos) {
     storage.check(row);
     clock.input(nowNanos);
+    long lateNanos = Math.min(waitedNanos, judge.checks().lateNanos(row, results, atNanos));
     long blindNanos = atNanos - judge.blind().startBefore(atNanos);
-    judge.checks().put(row, results, atNanos, Math.max(waitedNanos, blindNanos));
+    long doubtNanos = Math.max(waitedNanos, blindNanos) - lateNanos;
+    judge.checks().put(row, results, atNanos - lateNanos, doubtNanos);
   }
 
   /** Sets the incarnations of nodes that do not answer, by any unique names. */
