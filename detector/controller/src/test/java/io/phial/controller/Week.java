@@ -183,9 +183,9 @@ final class Week implements PhialApi {
     for (String id : failedJobs) {
       watched.put(id, Health.RUN_FAILED);
       reasons.put(id, new ScanResult.Explanation("run failed", "", "", ""));
-      failing.add(new FailureCounts.Count(id, false, List.of(id), 0, "", false));
+      failing.add(new FailureCounts.Count(id, false, List.of(id), 0, "", false, false));
     }
-    var findings = new ScanResult(failing, watched, reasons, members, List.of());
+    var findings = new ScanResult(failing, watched, reasons, members, List.of(), Map.of());
     var answer =
         new HealthSurvey.Answer(
             "n", 0, cluster.nowMillis, findings, List.of(), darkMachines, List.of());

@@ -47,6 +47,7 @@ final class AlertEntry {
   boolean isWitnessed;
   boolean hasRelapsed;
   boolean hasOtherCause;
+  boolean hasJob;
   boolean hasBeenWell;
   @Nullable Incident incident;
   boolean mayGroup;
@@ -111,6 +112,7 @@ final class AlertEntry {
     endedAtMillis = row.endedAtMillis();
     hasRelapsed = row.hasRelapsed();
     hasOtherCause = row.hasOtherCause();
+    hasJob = row.hasJob();
     hasBeenWell = row.steadyAtMillis() != 0;
     incident = row.incident();
   }
@@ -263,6 +265,7 @@ final class AlertEntry {
         endedAtMillis,
         hasRelapsed,
         hasOtherCause,
+        hasJob,
         incident);
   }
 }

@@ -259,6 +259,7 @@ public final class AlertTable {
    * @param endedAtMillis when the cause of an alert about Phial ended, unless it is found again
    * @param hasRelapsed true if its subject has failed again soon after a recovery
    * @param hasOtherCause true if its subject has also failed without being down, as in a crash loop
+   * @param hasJob true if one of its clients is a job, for which no minimum stands in
    * @param incident null unless it has been measured since its subject was last found well
    */
   public record SavedAlert(
@@ -274,6 +275,7 @@ public final class AlertTable {
       long endedAtMillis,
       boolean hasRelapsed,
       boolean hasOtherCause,
+      boolean hasJob,
       @Nullable Incident incident) {
     /** Returns when its subject recovered, or else when it closed; 0 if neither has happened. */
     public long recoveredAtMillis() {
@@ -731,6 +733,7 @@ public final class AlertTable {
         if (health.isFailing()) {
           entry.isFailing = true;
           entry.isWitnessed |= health.isWitnessed();
+          entry.hasJob = health.isOfJob() || (entry.hasJob && entry.kind == Kind.MANY);
           entry.hasOtherCause |= health.isCrashLoop() || health == Health.STAYS_AWAY;
           areAllMembers &=
               (health == Health.CHECKS_FAIL
@@ -763,7 +766,7 @@ public final class AlertTable {
     } else if (present.isRemoved.test(id)) {
       return Ending.MACHINE_REMOVED;
     }
-    return present.hasMinimum.test(id) ? Ending.LEFT_TO_MINIMUM : null;
+    return !entry.hasJob && present.hasMinimum.test(id) ? Ending.LEFT_TO_MINIMUM : null;
   }
 
   /** Treats what a minority finds as unconfirmed, until the whole cluster finds it too. */
@@ -823,6 +826,7 @@ public final class AlertTable {
         remove(single);
         AlertEntry grouped = place(Kind.MANY, group).joinedFrom(single.machine);
         grouped.dueAtMillis = Math.min(grouped.dueAtMillis, single.dueAtMillis);
+        grouped.hasJob |= single.hasJob;
         watch(grouped, single.subject, nowMillis);
       }
     }
@@ -839,6 +843,7 @@ public final class AlertTable {
           boolean isSingle = !groupedAlerts || entries.containsKey(key(Kind.CLIENT, id));
           AlertEntry entry = isSingle ? place(Kind.CLIENT, id) : place(Kind.MANY, group);
           entry.mayGroup = entry.kind == Kind.CLIENT && count.isGroup();
+          entry.hasJob |= count.hasJob();
           watch(entry.joinedFrom(count.machine()), id, nowMillis);
         }
       }

@@ -25,6 +25,7 @@ public final class FailureCounts {
    * @param unnamed how many are not among the ids
    * @param machine the one that all of them run on, or empty
    * @param hasFailedStart true if the group gets one alert however few have failed
+   * @param hasJob true if one of them is a job
    */
   public record Count(
       String subject,
@@ -32,7 +33,8 @@ public final class FailureCounts {
       List<String> ids,
       int unnamed,
       String machine,
-      boolean hasFailedStart) {}
+      boolean hasFailedStart,
+      boolean hasJob) {}
 
   private record Key(String subject, boolean isGroup) {}
 
@@ -41,6 +43,7 @@ public final class FailureCounts {
   private final Map<Key, String> machines = new HashMap<>();
   private final Map<String, Integer> groupsOfTenant = new HashMap<>();
   private final Set<Key> failedStarts = new HashSet<>();
+  private final Set<Key> withJob = new HashSet<>();
   private final UsageCounts named = new UsageCounts();
   private final int sizeMax;
 
@@ -55,6 +58,11 @@ public final class FailureCounts {
    * @param isApart true if it needs an alert of its own even when its whole group fails
    */
   public void add(String id, String machine, boolean isApart) {
+    add(id, machine, isApart, false);
+  }
+
+  /** As above, for a client that may be a job. */
+  void add(String id, String machine, boolean isApart, boolean isJob) {
     String tenant = AlertGrouping.shareOf(id);
     Key key = new Key(isApart ? id : AlertGrouping.groupOf(id), !isApart);
     if (!ids.containsKey(key)) {
@@ -67,6 +75,9 @@ public final class FailureCounts {
       }
     }
     machines.merge(key, machine, (one, other) -> one.equals(other) ? one : "");
+    if (isJob) {
+      withJob.add(key);
+    }
     List<String> names = ids.get(key);
     // A tenant with few failures need not wait for later scans because of one with many.
     boolean hasRoom = named.total() < (named.of(tenant) < IDS_PER_GROUP_MAX ? 2L : 1L) * sizeMax;
@@ -99,7 +110,8 @@ public final class FailureCounts {
                     names,
                     unnamed.getOrDefault(key, 0),
                     Objects.requireNonNull(machines.get(key)),
-                    failedStarts.contains(key))));
+                    failedStarts.contains(key),
+                    withJob.contains(key))));
     return counts;
   }
 }

@@ -198,7 +198,7 @@ public final class FailureScan {
     if (!isApart && isPod(row, id) && failsToStart(id, state)) {
       pass.failureCounts.addFailedStart(id, shard.machine(row));
     } else {
-      pass.failureCounts.add(id, shard.machine(row), isApart);
+      pass.failureCounts.add(id, shard.machine(row), isApart, state.isOfJob());
     }
   }
 
@@ -275,7 +275,8 @@ public final class FailureScan {
                 ids,
                 count.unnamed(),
                 count.machine(),
-                count.hasFailedStart()));
+                count.hasFailedStart(),
+                count.hasJob()));
       }
     }
     return counts;

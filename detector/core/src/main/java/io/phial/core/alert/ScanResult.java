@@ -174,27 +174,19 @@ public record ScanResult(
     doubted = Map.copyOf(Objects.requireNonNullElse(doubted, Map.of()));
   }
 
-  /** Creates a result without doubted members. */
-  public ScanResult(
-      List<FailureCounts.Count> failing,
-      Map<String, Health> watched,
-      Map<String, Explanation> explanations,
-      Map<String, Members> members,
-      List<ProlongedBlindness> blindness) {
-    this(failing, watched, explanations, members, blindness, Map.of());
-  }
-
   /** Returns what the record of a job says about a failed run, whatever has happened since. */
   public static ScanResult ofFailedRun(ClientRecord job) {
     String id = job.spec().id();
     String reason =
         job.last() == null || job.verdict() != Verdict.DEAD ? "run failed" : job.last().reason();
     return new ScanResult(
-        List.of(new FailureCounts.Count(id, false, List.of(id), 0, job.spec().machine(), false)),
+        List.of(
+            new FailureCounts.Count(id, false, List.of(id), 0, job.spec().machine(), false, true)),
         Map.of(id, Health.RUN_FAILED),
         Map.of(id, Explanation.of(job.spec(), reason, job.log(), 0)),
         Map.of(),
-        List.of());
+        List.of(),
+        Map.of());
   }
 
   /** Merges results. Of a client that is moving between nodes, the worse health counts. */

@@ -76,6 +76,11 @@ public enum Health {
     return this == RESTARTING || this == CRASHED_AGAIN;
   }
 
+  /** Returns whether it is the failure of a job. */
+  public boolean isOfJob() {
+    return this == RUN_FAILED || this == RUN_MISSED;
+  }
+
   /** Returns whether a node has seen the failure happen, so that no other node can refute it. */
   public boolean isWitnessed() {
     return this == RUN_FAILED || isCrashLoop();

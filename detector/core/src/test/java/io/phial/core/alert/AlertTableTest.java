@@ -54,7 +54,9 @@ class AlertTableTest {
                   new Explanation("silent", "log of " + id, "z1", machines.getOrDefault(id, "")));
             }
           });
-      var found = new ScanResult(failureCounts.counts(), states, explanations, Map.of(), List.of());
+      var found =
+          new ScanResult(
+              failureCounts.counts(), states, explanations, Map.of(), List.of(), Map.of());
       table.step(
           new AlertTable.Input(
               found,

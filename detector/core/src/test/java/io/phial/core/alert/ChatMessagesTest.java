@@ -59,7 +59,8 @@ class ChatMessagesTest {
             failureCounts.add(id, id.startsWith("g") ? machine : "", false);
           }
         });
-    var found = new ScanResult(failureCounts.counts(), states, Map.of(), Map.of(), List.of());
+    var found =
+        new ScanResult(failureCounts.counts(), states, Map.of(), Map.of(), List.of(), Map.of());
     return new AlertTable.Input(
         found,
         List.of(),

@@ -462,7 +462,8 @@ class FromBeatToChatTest {
     var failure = new ScanResult.Failure("shop/web/east-web-0", "", 0);
     var members = ScanResult.Members.of(failure, Health.KEEPS_FAILING, true, false, null);
     var found =
-        new ScanResult(List.of(), Map.of(), Map.of(), Map.of("shop/web", members), List.of());
+        new ScanResult(
+            List.of(), Map.of(), Map.of(), Map.of("shop/web", members), List.of(), Map.of());
     var status =
         new HealthSurvey.Managed(
             "c", "not ready", 1, false, "", ready, List.of(PodIds.tag(unready)), 120_000);
@@ -482,7 +483,8 @@ class FromBeatToChatTest {
         ScanResult.Members.of(sick, Health.KEEPS_FAILING, true, false, null)
             .plus(ScanResult.Members.of(hung, Health.CHECKS_FAIL, true, true, null));
     var found =
-        new ScanResult(List.of(), Map.of(), Map.of(), Map.of("shop/web", members), List.of());
+        new ScanResult(
+            List.of(), Map.of(), Map.of(), Map.of("shop/web", members), List.of(), Map.of());
     var status =
         new HealthSurvey.Managed(
             "c", "not ready", 1, false, "", 3, List.of(PodIds.tag(unready)), 120_000);
@@ -520,7 +522,8 @@ class FromBeatToChatTest {
             .reduce(ScanResult.Members::plus)
             .orElseThrow();
     var found =
-        new ScanResult(List.of(), Map.of(), Map.of(), Map.of("shop/web", members), List.of());
+        new ScanResult(
+            List.of(), Map.of(), Map.of(), Map.of("shop/web", members), List.of(), Map.of());
     List<String> unready = sick.stream().limit(PodIds.TAGS_MAX).map(PodIds::tag).toList();
     var status = new HealthSurvey.Managed("c", "", 0, false, "", ready, unready, 120_000);
     var group = new HealthSurvey.Group("shop/web", "shop/web/", 300, 400, true, false, status);
@@ -536,7 +539,8 @@ class FromBeatToChatTest {
     var failure = new ScanResult.Failure("shop/web/web-99", "", 0);
     var members = ScanResult.Members.of(failure, Health.KEEPS_FAILING, true, false, null);
     var found =
-        new ScanResult(List.of(), Map.of(), Map.of(), Map.of("shop/web", members), List.of());
+        new ScanResult(
+            List.of(), Map.of(), Map.of(), Map.of("shop/web", members), List.of(), Map.of());
     List<String> unready =
         IntStream.range(0, PodIds.TAGS_MAX).mapToObj(i -> PodIds.tag("web-" + i)).toList();
     var status = new HealthSurvey.Managed("c", "", 0, false, "", ready, unready, 120_000);
@@ -773,6 +777,23 @@ class FromBeatToChatTest {
     shard.drop(shard.rowOf("plug/a"));
     pass(STEADY_SECONDS + 10);
     assertThat(last().ending()).isEqualTo(Ending.LEFT_TO_MINIMUM);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 15})
+  void shouldNotLeaveAJobThatNoNodeListsToTheMinimumOfItsPrefix(int seenSeconds) {
+    start("shop/web");
+    minimums.put("shop", 1);
+    runJob("shop/backup", 10);
+    while (!healthOf("shop/backup").isFailing()) {
+      pass(1);
+    }
+    pass(seenSeconds);
+
+    shard.drop(shard.rowOf("shop/backup"));
+    table = new AlertTable(STEADY_SECONDS * 1_000L, false, table.rows());
+    pass(2 * STEADY_SECONDS);
+    assertThat(news()).containsExactly("OPENED client:shop/backup");
   }
 
   @Test

@@ -29,7 +29,7 @@ class HealthSurveyTest {
   }
 
   private static Answer blind(String node, ProlongedBlindness... all) {
-    var found = new ScanResult(List.of(), Map.of(), Map.of(), Map.of(), List.of(all));
+    var found = new ScanResult(List.of(), Map.of(), Map.of(), Map.of(), List.of(all), Map.of());
     return new Answer(node, 0, 0, found, List.of(), List.of(), List.of());
   }
 

@@ -162,7 +162,7 @@ class AlertEvaluatorTest {
               tally.add(client, "", true);
             }
           });
-      var found = new ScanResult(tally.counts(), clients, Map.of(), Map.of(), blindness);
+      var found = new ScanResult(tally.counts(), clients, Map.of(), Map.of(), blindness, Map.of());
       return new HealthSurvey.Answer(id, 0, 0, found, problems, List.of(), List.of());
     }
 

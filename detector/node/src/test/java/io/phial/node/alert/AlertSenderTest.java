@@ -68,6 +68,7 @@ class AlertSenderTest {
             0,
             false,
             false,
+            false,
             null));
   }
 
@@ -88,7 +89,8 @@ class AlertSenderTest {
     start("chat http://a/ format=slack, pager http://b/ format=alertmanager");
     var alert = Alert.of("problem:n1:DATA_DIR", Alert.Kind.PHIAL, "n1", 1, "why", 1, 0);
     alerts.add(
-        new SavedAlert(alert, List.of(), 0, 0, 0, false, 0, 0, false, 0, false, false, null));
+        new SavedAlert(
+            alert, List.of(), 0, 0, 0, false, 0, 0, false, 0, false, false, false, null));
     pass(10);
     assertThat(heardBy("chat").get(0)).contains("runbook: <http://page/runbook#data-dir>");
     assertThat(heardBy("pager").get(0))
@@ -103,7 +105,8 @@ class AlertSenderTest {
     add(Alert.Kind.CLIENT, "a", nowMillis);
     var relapse = Alert.of("CLIENTa", Alert.Kind.CLIENT, "a", 1, "why", 0, 0);
     alerts.add(
-        new SavedAlert(relapse, List.of("a"), 0, 0, 0, false, 0, 0, false, 0, false, false, null));
+        new SavedAlert(
+            relapse, List.of("a"), 0, 0, 0, false, 0, 0, false, 0, false, false, false, null));
     pass(60);
     assertThat(heardBy("chat")).isEmpty();
 
@@ -153,7 +156,8 @@ class AlertSenderTest {
             Alert.Basis.CONFIRMED,
             Alert.Ending.RECOVERED);
     alerts.add(
-        new SavedAlert(group, List.of(), 0, 0, 0, false, 0, 0, false, 0, false, false, null));
+        new SavedAlert(
+            group, List.of(), 0, 0, 0, false, 0, 0, false, 0, false, false, false, null));
     pass(10);
     assertThat(heardBy("web"))
         .singleElement()
@@ -258,7 +262,7 @@ class AlertSenderTest {
     var alert = Alert.of("k", Alert.Kind.CLIENT, "web", 1, "why", 4_000, 314_000);
     alerts.add(
         new SavedAlert(
-            alert, List.of(), 0, 14_000, 0, false, 1_000, 0, false, 0, false, false, null));
+            alert, List.of(), 0, 14_000, 0, false, 1_000, 0, false, 0, false, false, false, null));
 
     pass(10);
 

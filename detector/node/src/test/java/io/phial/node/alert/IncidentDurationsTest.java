@@ -27,14 +27,28 @@ class IncidentDurationsTest {
     Alert alert = Alert.of("client:a", Alert.Kind.CLIENT, "a", 1, "why", OPENED_MILLIS, 0);
     var row =
         new SavedAlert(
-            alert, List.of(), 0, steadyAtMillis, 0, false, 1, 0, false, 0, false, false, null);
+            alert,
+            List.of(),
+            0,
+            steadyAtMillis,
+            0,
+            false,
+            1,
+            0,
+            false,
+            0,
+            false,
+            false,
+            false,
+            null);
     meter.measure(List.of(row), nowMillis, 0);
   }
 
   @Test
   void shouldMeasureAClientsAlertThatAnotherHoldsBack() {
     Alert alert = Alert.of("client:a", Alert.Kind.CLIENT, "a", 1, "why", 0, 0);
-    var row = new SavedAlert(alert, List.of(), 1, 0, 0, false, 1, 0, false, 0, false, false, null);
+    var row =
+        new SavedAlert(alert, List.of(), 1, 0, 0, false, 1, 0, false, 0, false, false, false, null);
     for (long nowMillis = 60_000; nowMillis <= 66_000; nowMillis += 1_000) {
       meter.measure(List.of(row), nowMillis, 0);
     }
@@ -70,7 +84,8 @@ class IncidentDurationsTest {
     var incident = new Incident(9_000, 12_000, 3_000, 1, 0);
     var row =
         new SavedAlert(
-            alert, List.of(), 0, 12_000, 0, false, 9_000, 0, false, 0, false, false, incident);
+            alert, List.of(), 0, 12_000, 0, false, 9_000, 0, false, 0, false, false, false,
+            incident);
     var table = new AlertTable(60_000, false, List.of(row));
 
     var unanswered =

@@ -108,7 +108,20 @@ class IncidentLengthTest {
     long wellMillis = well == 0 ? 0 : at(well);
     var row =
         new SavedAlert(
-            alert, List.of(), 0, wellMillis, 0, false, at(found), 0, false, 0, false, false, null);
+            alert,
+            List.of(),
+            0,
+            wellMillis,
+            0,
+            false,
+            at(found),
+            0,
+            false,
+            0,
+            false,
+            false,
+            false,
+            null);
     var table = new AlertTable(60_000, false, List.of(row));
     var store = new ReplicatedStoresFixture().node("n1").replicatedStore;
     var durations =

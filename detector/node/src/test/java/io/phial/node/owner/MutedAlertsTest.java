@@ -26,7 +26,7 @@ class MutedAlertsTest {
   private static SavedAlert row(Kind kind, String subject, int count, String... clients) {
     var alert = Alert.of(subject, kind, subject, count, "", 1, 0);
     return new SavedAlert(
-        alert, List.of(clients), 0, 0, 0, false, 0, 0, false, 0, false, false, null);
+        alert, List.of(clients), 0, 0, 0, false, 0, 0, false, 0, false, false, false, null);
   }
 
   @ParameterizedTest
@@ -64,7 +64,20 @@ class MutedAlertsTest {
     SavedAlert failing = row(Kind.MANY, "shop/", 1, "shop/web-1");
     SavedAlert recovering =
         new SavedAlert(
-            failing.alert(), List.of(), 0, end - 1, 0, false, 0, 0, false, 0, false, false, null);
+            failing.alert(),
+            List.of(),
+            0,
+            end - 1,
+            0,
+            false,
+            0,
+            0,
+            false,
+            0,
+            false,
+            false,
+            false,
+            null);
 
     assertThat(mutes.apply(List.of(failing), end - 2)).accepts(failing.alert());
     assertThat(mutes.apply(List.of(recovering), end - 1)).accepts(failing.alert());
