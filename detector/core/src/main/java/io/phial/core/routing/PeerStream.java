@@ -55,7 +55,10 @@ final class PeerStream {
     /** Sends a packet over the connection to a node, which is the peer or a relay. */
     void transmit(String node, StreamPacket packet);
 
-    /** Replaces the connection to the peer, and returns another node to try as a relay, or null. */
+    /** Replaces the connection to the peer. */
+    void reconnect(String peer);
+
+    /** Returns another node to try as a relay, or null. */
     @Nullable String onStalled(String peer);
 
     /** The peer's end has started again. What was not acknowledged is lost, in both directions. */
@@ -207,6 +210,7 @@ final class PeerStream {
     }
     if (stalledNanos(nowNanos) >= RESEND_NANOS && nowNanos - resentNanos >= RESEND_NANOS) {
       resentNanos = nowNanos;
+      host.reconnect(peer);
       relay = host.onStalled(peer);
       isAckDue = true;
       while (!unacknowledged.isEmpty()) {
@@ -269,6 +273,10 @@ final class PeerStream {
       return;
     }
     if (via == null) {
+      if (relay != null && nowNanos - heardDirectlyNanos >= DETOUR_NANOS_MIN) {
+        // The link is back, but TCP may wait for many seconds before it tries our connection again.
+        host.reconnect(peer);
+      }
       heardDirectlyNanos = nowNanos;
     } else if (nowNanos - heardDirectlyNanos >= RESEND_NANOS
         || packet.fromIncarnation() != peerIncarnation) {

@@ -165,9 +165,13 @@ final class PeerStreams implements PeerStream.Host {
   }
 
   @Override
+  public void reconnect(String peer) {
+    actions.reconnect(peer);
+  }
+
+  @Override
   public @Nullable String onStalled(String peer) {
     actions.count(Router.Outcome.STALLED);
-    actions.reconnect(peer);
     List<String> others = reachable.stream().filter(node -> !node.equals(peer)).toList();
     return others.isEmpty() ? null : others.get(Math.floorMod(relaysTried++, others.size()));
   }

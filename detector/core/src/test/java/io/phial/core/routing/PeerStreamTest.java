@@ -82,8 +82,12 @@ class PeerStreamTest {
     }
 
     @Override
-    public @Nullable String onStalled(String peer) {
+    public void reconnect(String peer) {
       isConnectionStuck = false;
+    }
+
+    @Override
+    public @Nullable String onStalled(String peer) {
       return relay;
     }
 
@@ -214,6 +218,28 @@ class PeerStreamTest {
     pass(6_000);
     assertThat(a.stream.relay()).isNull();
     assertThat(b.stream.relay()).isNull();
+  }
+
+  @Test
+  void shouldNotReturnFromADetourToAConnectionThatIsStillStuck() {
+    a.relay = "c";
+    isCut = true;
+    keepOffering(8_000);
+    isCut = false;
+    a.isConnectionStuck = true;
+    assertThat(keepOffering(8_000)).isLessThan(SECOND / 2);
+    assertThat(a.stream.relay()).isNull();
+  }
+
+  /** Returns the longest lag that the receiver has had meanwhile. */
+  private long keepOffering(int millis) {
+    long lagNanos = 0;
+    for (int i = 0; i < millis; i += 100) {
+      a.offer(i);
+      pass(100);
+      lagNanos = Math.max(lagNanos, b.stream.lagNanos(b.now()));
+    }
+    return lagNanos;
   }
 
   @Test
