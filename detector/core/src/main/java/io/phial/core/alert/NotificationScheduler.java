@@ -146,6 +146,7 @@ public final class NotificationScheduler {
   private final Map<String, Burst> bursts = new HashMap<>();
 
   private Set<String> doubted = Set.of();
+  private Set<String> recovered = Set.of();
   private long roundMillis;
   private long notBeforeMillis;
   private long acceptedAtMillis;
@@ -203,6 +204,9 @@ public final class NotificationScheduler {
     all.removeIf(
         notification ->
             isCutOff && !notification.alert().isOpen() && !notification.alert().isSelfReport());
+    // The others may have closed such an alert, and a repeat would open it again.
+    all.removeIf(
+        it -> isCutOff && it.news == Update.REPEATED && recovered.contains(it.alert.key()));
     all.removeIf(it -> !it.alert.isOpen() && doubted.contains(it.alert.key()));
     List<Notification> pending = withoutStale(all, nowMillis);
     boolean isProbe = hasFailed && pending.size() < all.size() && !pending.isEmpty();
@@ -303,6 +307,11 @@ public final class NotificationScheduler {
   /** Sets the keys whose subjects may have failed again. Their earlier ends wait meanwhile. */
   public void doubt(Set<String> keys) {
     doubted = keys;
+  }
+
+  /** Sets the keys of the open alerts that only wait to close. A cut-off node repeats none. */
+  public void recovered(Set<String> keys) {
+    recovered = keys;
   }
 
   /** Sets whether this node reaches no majority, so that the others may have later news. */

@@ -262,9 +262,16 @@ public final class AlertSender {
                         || (it.kind() == Alert.Kind.GROUP && it.basis() != Alert.Basis.CONFIRMED))
             .map(Alert::key)
             .collect(Collectors.toSet());
+    Set<String> recovered =
+        rows.stream()
+            .filter(row -> row.alert().isOpen() && row.steadyAtMillis() != 0)
+            .filter(row -> !row.alert().kind().isAboutPhial())
+            .map(row -> row.alert().key())
+            .collect(Collectors.toSet());
     for (AlertReceiver receiver : settings.receivers()) {
       NotificationScheduler scheduler = Objects.requireNonNull(schedulers.get(receiver.name()));
       scheduler.doubt(doubted);
+      scheduler.recovered(recovered);
       List<Alert> own =
           rows.stream()
               .filter(row -> row.alert().openedAtMillis() != 0)

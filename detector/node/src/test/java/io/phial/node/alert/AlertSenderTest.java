@@ -85,6 +85,28 @@ class AlertSenderTest {
   }
 
   @Test
+  void shouldNotRepeatTheAlertOfARecoveredClientWhileItIsCutOff() throws ConfigException {
+    start("pager http://b/ format=alertmanager");
+    add(Alert.Kind.CLIENT, "a", 0, "a");
+    pass(10);
+    SavedAlert failing = alerts.get(0);
+    alerts.set(
+        0,
+        new SavedAlert(
+            failing.alert(), List.of(), 0, 1, 0, false, 0, 0, false, 0, false, false, false, null));
+    pass(70);
+    assertThat(heardBy("pager")).isNotEmpty();
+
+    delivery.cutOff(true, false);
+    pass(130);
+    assertThat(heardBy("pager")).isEmpty();
+
+    alerts.set(0, failing);
+    pass(10);
+    assertThat(heardBy("pager")).hasSize(1);
+  }
+
+  @Test
   void shouldLinkAnAlertAboutPhialToItsSectionOfTheRunbook() throws ConfigException {
     start("chat http://a/ format=slack, pager http://b/ format=alertmanager");
     var alert = Alert.of("problem:n1:DATA_DIR", Alert.Kind.PHIAL, "n1", 1, "why", 1, 0);
