@@ -58,6 +58,12 @@ public final class CheckTable {
     /** For how long a DEAD service had been passing its checks when it told of that. */
     long passingNanos;
 
+    /**
+     * For how long its last results seem to have waited. That dates only the failures that are
+     * counted: it proves no outage, because the client may have stood still too.
+     */
+    long lateNanos;
+
     /** When the last failure began that was counted, and how much of a further one has added up. */
     long countedMillis;
 
@@ -129,6 +135,7 @@ public final class CheckTable {
               : new CheckResults(known.count(), known.failed(), periodMillis, known.cause());
       long missingNanos = 0;
       if (entry != null) {
+        entry.lateNanos = 0;
         endLastFailure(clients.id(row), entry, atNanos);
         missingNanos = Math.min(gapNanos, atNanos - entry.window.atNanos() - periodMillis * MILLI);
       }
@@ -162,20 +169,21 @@ public final class CheckTable {
 
   /**
    * Returns how long before an instant a service has had these results, if its checks have kept
-   * their period. That is 0 without earlier results to count from.
+   * their period.
    */
-  public long lateNanos(int row, CheckResults told, long atNanos) {
-    Entry entry = entry(row);
-    if (entry == null || entry.incarnation != clients.incarnation(row)) {
-      return 0;
-    }
+  private static long lateNanos(Entry entry, CheckResults told, long atNanos) {
     double checks = told.count() - entry.window.results().count();
     double nanos = atNanos - entry.window.atNanos() - checks * told.periodMillis() * MILLI;
-    return Math.max(0, (long) nanos);
+    return Math.max(0, (long) (nanos + entry.lateNanos));
   }
 
-  /** Takes the results that a service has reported itself, unless they are old. */
-  public void put(int row, CheckResults told, long atNanos, long waitedNanos) {
+  /**
+   * Takes the results that a service has reported itself, unless they are old.
+   *
+   * @param waitedNanos how much earlier the service may have sent them
+   * @param blindNanos for how long this node had been blind when they were read
+   */
+  public void put(int row, CheckResults told, long atNanos, long waitedNanos, long blindNanos) {
     Entry entry = entry(row);
     boolean isNext = entry != null && entry.incarnation == clients.incarnation(row);
     long added = told.count() - (entry != null && isNext ? entry.count : 0);
@@ -193,9 +201,12 @@ public final class CheckTable {
         long ageNanos = lateNanos < periodNanos ? lateNanos : 0;
         entry.passingNanos = passes == 0 ? 0 : (passes - 1) * periodNanos + ageNanos;
       }
+      if (entry != null) {
+        entry.lateNanos = isNext ? Math.min(waitedNanos, lateNanos(entry, told, atNanos)) : 0;
+      }
       update(row, results, (int) Math.min(added, Long.SIZE), atNanos)
           .window
-          .onRegularResults(waitedNanos);
+          .onRegularResults(Math.max(waitedNanos, blindNanos));
     }
   }
 
@@ -238,7 +249,8 @@ public final class CheckTable {
     // While it is DEAD, all time counts against it anyway.
     for (int age = added - 1; age >= 0 && !isOver(row); age--) {
       if ((results.failed() >>> age & 1) != 0) {
-        count(id, entry, clock.epochMillisAt(atNanos) - (long) age * results.periodMillis());
+        long latestMillis = clock.epochMillisAt(atNanos - entry.lateNanos);
+        count(id, entry, latestMillis - (long) age * results.periodMillis());
       }
     }
     if (entry.unflushedMillis.size() > LEAN_UNFLUSHED_MAX && isLean(id)) {

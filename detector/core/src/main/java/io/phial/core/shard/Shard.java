@@ -173,10 +173,8 @@ public final class Shard {
       int row, CheckResults results, long atNanos, long waitedNanos, long nowNanos) {
     storage.check(row);
     clock.input(nowNanos);
-    long lateNanos = Math.min(waitedNanos, judge.checks().lateNanos(row, results, atNanos));
     long blindNanos = atNanos - judge.blind().startBefore(atNanos);
-    long doubtNanos = Math.max(waitedNanos, blindNanos) - lateNanos;
-    judge.checks().put(row, results, atNanos - lateNanos, doubtNanos);
+    judge.checks().put(row, results, atNanos, waitedNanos, blindNanos);
   }
 
   /** Sets the incarnations of nodes that do not answer, by any unique names. */

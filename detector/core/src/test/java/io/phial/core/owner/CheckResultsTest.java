@@ -101,6 +101,25 @@ class CheckResultsTest {
     assertThat(f.owner().snapshot().spec().intervalNanos()).isEqualTo(SECOND);
   }
 
+  /** Passes on a beat and the results of one more check, which have waited in a stall of n3. */
+  private void checkAfterStall(boolean fails, long waitedNanos) {
+    own = own.after(fails ? "answered 502" : "");
+    f.n3.router.send(http(udp(7)), waitedNanos, f.now);
+    if (own.failed() != 0) {
+      f.n3.router.send(new Report.Checks(new Sender.Named(ID), own), waitedNanos, f.now);
+    }
+  }
+
+  @Test
+  void shouldNotTakeBeatsThatHaveWaitedInAStallForPassedChecks() {
+    check(false, false);
+    check(true, false);
+    f.pass(4_000);
+    checkAfterStall(true, 4 * SECOND);
+    f.pass(600);
+    assertThat(health()).isEqualTo(Health.UNSTEADY);
+  }
+
   @Test
   void shouldCountFailuresAcrossATakeover() {
     probe("...xx");

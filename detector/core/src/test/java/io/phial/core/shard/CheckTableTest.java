@@ -45,6 +45,17 @@ class CheckTableTest {
   }
 
   @Test
+  void shouldNotBeSureOfAnOutageInAStallInWhichTheClientStoodStillToo() {
+    f.shard.timeOfDay(nanos -> 1_800_000_000_000L + nanos / MILLI);
+    int row = f.register(ShardFixture.tcp("site", false, 100 * SECOND));
+    f.shard.onChecks(row, new CheckResults(100, 1 << 20, 1_000, "503"), f.now, 0, f.now);
+    f.pass(31 * SECOND);
+    f.shard.onChecks(
+        row, new CheckResults(101, 1 << 21 | 1, 1_000, "503"), f.now, 31 * SECOND, f.now);
+    assertThat((f.now - f.shard.checks().of(row).failingSinceNanos()) / MILLI).isLessThan(2_000);
+  }
+
+  @Test
   void shouldKeepLittleOfEachServiceOfATenantWithVeryManyThatFail() {
     f.shard.timeOfDay(nanos -> 1_800_000_000_000L);
     for (int i = 0; i < 600; i++) {
