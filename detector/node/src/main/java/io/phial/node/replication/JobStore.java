@@ -51,6 +51,9 @@ public final class JobStore {
   /** The kind of a job's failure. */
   public static final String FAILURE = "failure";
 
+  /** The key of the logical clock at which a record was saved without a report. */
+  private static final String WRITTEN = "writtenClock";
+
   /** Two records of the same report differ by rounding. */
   private static final long ROUNDING_MILLIS = 1_000;
 
@@ -173,7 +176,7 @@ public final class JobStore {
   /**
    * Returns how far the time of day has surely stepped since a job's record was written: negative
    * for a step back, and 0 if there was none. Two clocks that do not step with it bound the
-   * record's age. The logical one dates the job's last report, which came before the write. The
+   * record's age. The logical one dates the write, or the report that came just before it. The
    * running time lacks the time in which no node ran.
    */
   public long clockStepMillis(String id) {
@@ -182,10 +185,15 @@ public final class JobStore {
       return 0;
     }
     long ageMillisMin = replicatedStore.runningMillis() - job.bornMillis();
-    long ageMillisMax = (replicatedStore.clock() - job.clock()) / 1_000;
+    long ageMillisMax = (replicatedStore.clock() - writtenClock(job)) / 1_000;
     long ageMillis = replicatedStore.epochMillis() - job.atMillis();
     long stepMillis = ageMillis - Math.max(ageMillisMin, Math.min(ageMillis, ageMillisMax));
     return Math.abs(stepMillis) > MajorityWallClock.APART_MILLIS_MAX ? stepMillis : 0;
+  }
+
+  private static long writtenClock(Row job) {
+    Long clock = RowJsonParser.read(job, details -> details.getLong(WRITTEN, job.clock()));
+    return clock == null ? job.clock() : clock;
   }
 
   /**
@@ -215,7 +223,10 @@ public final class JobStore {
           .flatMap(Stream::ofNullable)
           .toList();
     }
-    String details = JsonObject.of("record", ClientRecordCodec.encode(record)).encode();
+    JsonObject json = JsonObject.of("record", ClientRecordCodec.encode(record));
+    // Without a report, the row's clock does not tell when it was written.
+    String details =
+        (reports.isEmpty() ? json.put(WRITTEN, replicatedStore.clock()) : json).encode();
     long step = record.verdict() == Verdict.DEAD ? DEAD_STEP_MICROS : 1;
     long nextClock = before == null || !isListed ? 0 : before.clock() + step;
     // A report that has waited out a partition must not supersede the runs that another node has

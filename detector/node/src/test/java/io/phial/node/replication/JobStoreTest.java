@@ -180,6 +180,26 @@ final class JobStoreTest {
     assertThat(facts.get(1).clockStepMillis("backup")).isCloseTo(stepMillis, within(100L));
   }
 
+  @ParameterizedTest
+  @ValueSource(longs = {30_000, 3_600_000})
+  void shouldMeasureAStepSinceANodeWhoseClockWasBehindSavedAJobAgain(long behindMillis) {
+    List<JobStore> facts = threeNodesWithAJob();
+    stores.pass(120_000);
+    nodes.forEach(node -> node.aheadMillis = -behindMillis);
+    stores.pass(10_000);
+    ClientRecord job = facts.get(0).take("backup");
+    long ranMillis = job.lastSeenEpochMillis() + facts.get(0).clockStepMillis("backup");
+    facts
+        .get(0)
+        .save(new ClientRecord(job.spec(), "n1", job.verdict(), ranMillis, new byte[0]), List.of());
+    nodes.forEach(node -> node.aheadMillis = 0);
+    stores.pass(10_000);
+
+    JobStore next = facts.get(1);
+    assertThat(next.take("backup").lastSeenEpochMillis() + next.clockStepMillis("backup"))
+        .isCloseTo(job.lastSeenEpochMillis(), within(100L));
+  }
+
   @Test
   void shouldSeeNoStepInAVerdictThatWasSavedLongAfterTheLastReport() {
     List<JobStore> facts = threeNodesWithAJob();
