@@ -210,7 +210,11 @@ public record Availability(
           && steps.get(0).knownUntilMillis() != 0
           && sinceMillis < states.firstKey()) {
         // The node that the logical clock puts first had started without the history.
+        long firstMillis = states.firstKey();
+        List<Step> earlier =
+            steps.stream().skip(i).takeWhile(it -> beginningOf(it) < firstMillis).toList();
         states.put(sinceMillis, state);
+        states.putAll(states(earlier).headMap(firstMillis));
       }
     }
     return states;

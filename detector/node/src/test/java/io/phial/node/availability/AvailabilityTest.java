@@ -284,6 +284,42 @@ class AvailabilityTest {
   }
 
   @Test
+  void shouldNotCountTheOutageAfterSuchAFirstBeatAsUp() {
+    assertThat(
+            of(
+                NONE,
+                "80 UNKNOWN>ALIVE 60 80",
+                "10 UNKNOWN>ALIVE",
+                "30 ALIVE>DEAD 0 20",
+                "85 DEAD>ALIVE 60 85"))
+        .isEqualTo(
+            of(
+                NONE,
+                "10 UNKNOWN>ALIVE",
+                "30 ALIVE>DEAD 0 20",
+                "80 UNKNOWN>ALIVE 60 80",
+                "85 DEAD>ALIVE 60 85"));
+  }
+
+  @Test
+  void shouldNotCountTheTimeAfterAGoodbyeThatFollowsSuchAFirstBeatAsUp() {
+    assertThat(
+            of(
+                NONE,
+                "80 UNKNOWN>ALIVE 60 80",
+                "10 UNKNOWN>ALIVE",
+                "20 ALIVE>LEFT",
+                "85 LEFT>ALIVE 60 85"))
+        .isEqualTo(
+            of(
+                NONE,
+                "10 UNKNOWN>ALIVE",
+                "20 ALIVE>LEFT",
+                "80 UNKNOWN>ALIVE 60 80",
+                "85 LEFT>ALIVE 60 85"));
+  }
+
+  @Test
   void shouldNotCountTheUnknownEndOfAMisorderedOutageAsDown() {
     assertThat(of(NONE, "0 ALIVE", "80 ALIVE", "30 DEAD 0 20", "60 ALIVE 40 60"))
         .isEqualTo(of(NONE, "0 ALIVE", "30 DEAD 0 20", "60 ALIVE 40 60"));
