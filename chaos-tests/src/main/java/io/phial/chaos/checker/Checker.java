@@ -899,13 +899,16 @@ public final class Checker {
    * both a correction of the history and a repetition.
    */
   private boolean mayBeToldTwice(List<Event> deaths) {
-    Event before = deaths.get(0);
-    for (Event death : deaths.subList(1, deaths.size())) {
+    Predicate<Event> isCorrection = it -> it.reason().contains(ExpectedAlerts.CORRECTION);
+    for (int i = 1; i < deaths.size(); i++) {
+      Event death = deaths.get(i);
+      boolean sharesFault =
+          i > 1 && isCorrection.test(deaths.get(i - 1)) && !isCorrection.test(death);
+      Event before = deaths.get(sharesFault ? i - 2 : i - 1);
       if (history.outages(before.atMillis() - NEAR_MILLIS, death.atMillis()).stream()
           .noneMatch(it -> it.disruptsNodes() || it.is(NodeFault.Kind.CLOCK))) {
         return false;
       }
-      before = death.reason().contains(ExpectedAlerts.CORRECTION) ? before : death;
     }
     return true;
   }

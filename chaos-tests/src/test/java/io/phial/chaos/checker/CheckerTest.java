@@ -89,6 +89,16 @@ class CheckerTest {
     deadBeforeRestart().event(40, "DEAD").event(41, "DEAD").breaks(COMPLETENESS);
   }
 
+  @Test
+  void shouldNotLetOneFaultExplainCorrectionsWithoutEnd() {
+    String correction = "silent; " + ExpectedAlerts.CORRECTION;
+    Client client = deadBeforeRestart();
+    for (int at = 40; at < 100; at += 5) {
+      client.event(at, "DEAD", false, correction);
+    }
+    client.breaks(COMPLETENESS);
+  }
+
   private static Client deadBeforeRestart() {
     return running().does(10, HANG).event(16, "DEAD").fault(NodeFault.Kind.KILL, 17, 30);
   }
