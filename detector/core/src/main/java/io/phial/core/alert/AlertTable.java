@@ -720,6 +720,7 @@ public final class AlertTable {
     entry.impactBefore = entry.impact;
     entry.impact = Impact.WARNING;
     boolean areAllMembers = true;
+    boolean hasJob = false;
     for (var ids = entry.clients.iterator(); ids.hasNext(); ) {
       String id = ids.next();
       Health health = present.clients.watched().get(id);
@@ -728,12 +729,15 @@ public final class AlertTable {
         ids.remove();
         watchedUsed.add(entry.share, -1);
         entry.endsAs(ending);
-      } else if (health != null) {
+        continue;
+      }
+      // Only a failure shows whether a client is a job.
+      hasJob |= health != null && health.isFailing() ? health.isOfJob() : entry.hasJob;
+      if (health != null) {
         entry.isFound = true;
         if (health.isFailing()) {
           entry.isFailing = true;
           entry.isWitnessed |= health.isWitnessed();
-          entry.hasJob = health.isOfJob() || (entry.hasJob && entry.kind == Kind.MANY);
           entry.hasOtherCause |= health.isCrashLoop() || health == Health.STAYS_AWAY;
           areAllMembers &=
               (health == Health.CHECKS_FAIL
@@ -743,6 +747,7 @@ public final class AlertTable {
         }
       }
     }
+    entry.hasJob = hasJob;
     if (entry.isFailing) {
       // An open warning may become an alert, but not the other way round.
       entry.isWarning = areAllMembers && (entry.isWarning || entry.isPending());

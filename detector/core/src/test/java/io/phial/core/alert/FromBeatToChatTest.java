@@ -796,6 +796,26 @@ class FromBeatToChatTest {
     assertThat(news()).containsExactly("OPENED client:shop/backup");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldLeaveServicesToTheirMinimumOnceTheJobOfTheirAlertHasRecovered(boolean hasJob) {
+    List<String> ids = IntStream.range(0, 12).mapToObj(i -> "shop/web" + i).toList();
+    start("shop/other");
+    ids.forEach(this::start);
+    runJob("shop/backup", hasJob ? 10 : 100_000);
+    pass(15);
+    ids.forEach(id -> fail(id, "crashed"));
+    pass(30);
+    assertThat(news()).containsExactly("OPENED many:shop/");
+
+    runJob("shop/backup", 100_000);
+    minimums.put("shop", 1);
+    pass(5);
+    ids.forEach(id -> shard.drop(shard.rowOf(id)));
+    pass(3_600);
+    assertThat(news()).endsWith("CLOSED many:shop/");
+  }
+
   @Test
   void shouldSayWhoIsStillDeadWhenAGroupHasItsMinimumAgain() {
     start("web/old");
