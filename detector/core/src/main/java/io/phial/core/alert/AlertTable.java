@@ -208,7 +208,7 @@ public final class AlertTable {
    * The present state of the cluster.
    *
    * @param metGroups the groups that have their minimum
-   * @param doubtedGroups the keys of the groups that reach it only with a SUSPECT or UNKNOWN member
+   * @param doubtedGroups the keys of the groups that reach it only with a member that is in doubt
    * @param wellNodes the nodes that are alive or have left in order
    * @param silentNodes the live nodes that have not answered
    * @param hasMinimum whether a group with a minimum covers an id

@@ -142,6 +142,14 @@ public final class FailureScan {
         count(row, id, nowNanos);
       }
     }
+    if (!alertedGroups.isEmpty()) {
+      // Failed checks make a member DEAD without a suspicion.
+      for (int row : shard.checks().failing().mapToInt(shard::rowOf).toArray()) {
+        if (shard.verdict(row) == Verdict.ALIVE) {
+          doubt(row, nowNanos);
+        }
+      }
+    }
     int doubts =
         alertedGroups.isEmpty() ? 0 : shard.count(Verdict.SUSPECT) + shard.count(Verdict.UNKNOWN);
     pass.bound = shard.count(Verdict.DEAD) + doubts == 0 ? 0 : Integer.MAX_VALUE;
@@ -155,11 +163,15 @@ public final class FailureScan {
       count(row, shard.id(row), nowNanos);
     } else if (verdict != Verdict.ALIVE && verdict != Verdict.LEFT && !alertedGroups.isEmpty()) {
       pass.rowsRead++;
-      String id = shard.id(row);
-      health.expected().groupsOf(id).stream()
-          .filter(group -> alertedGroups.contains(group) && health.isLiveMember(row, id, nowNanos))
-          .forEach(group -> pass.doubted.merge(group, 1, Integer::sum));
+      doubt(row, nowNanos);
     }
+  }
+
+  private void doubt(int row, long nowNanos) {
+    String id = shard.id(row);
+    health.expected().groupsOf(id).stream()
+        .filter(group -> alertedGroups.contains(group) && health.isLiveMember(row, id, nowNanos))
+        .forEach(group -> pass.doubted.merge(group, 1, Integer::sum));
   }
 
   private void count(int row, String id, long nowNanos) {

@@ -115,6 +115,13 @@ public final class CheckTable {
         .map(Map.Entry::getKey);
   }
 
+  /** Returns the ids of the services whose latest check has failed. */
+  public Stream<String> failing() {
+    return byId.entrySet().stream()
+        .filter(one -> one.getValue().window.isFailing())
+        .map(Map.Entry::getKey);
+  }
+
   private @Nullable Entry entry(int row) {
     return byId.isEmpty() ? null : byId.get(clients.id(row));
   }

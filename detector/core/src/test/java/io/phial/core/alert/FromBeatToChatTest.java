@@ -26,6 +26,7 @@ import io.phial.core.spec.Schedule;
 import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.wire.NodeInfo;
+import io.phial.protocol.CheckResults;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.FailedCheck;
 import io.phial.protocol.PodIds;
@@ -278,6 +279,26 @@ class FromBeatToChatTest {
     start("shop/web/d");
     pass(2 * STEADY_SECONDS);
     assertThat(news()).endsWith("CLOSED group:shop/web");
+  }
+
+  @Test
+  void shouldNotCloseTheAlertOfAGroupOnAMemberThatIsFailingItsChecks() {
+    minimums.put("shop/web", 2);
+    start("shop/web/a", "shop/web/b");
+    pass(30);
+    fail("shop/web/b", "crashed");
+    pass(60);
+    start("shop/web/c");
+    var results = CheckResults.none(10_000).after("");
+    for (int i = 0; i < 3; i++) {
+      pass(10);
+      results = results.after("503");
+      shard.onChecks(shard.rowOf("shop/web/c"), results, nowNanos, 0, nowNanos);
+    }
+    pass(10);
+    fail("shop/web/c", "failed its last 4 checks");
+    pass(120);
+    assertThat(news()).containsExactly("OPENED group:shop/web");
   }
 
   @Test
