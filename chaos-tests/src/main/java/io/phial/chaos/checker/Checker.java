@@ -35,7 +35,7 @@ public final class Checker {
   private static final long CROSSING_MILLIS = 5_000;
 
   /** A durable report this close to a fault may be lost, unless it was acknowledged. */
-  private static final long NEAR_MILLIS = 3_000;
+  static final long NEAR_MILLIS = 3_000;
 
   /** How long a client may take to connect again. */
   private static final long RECONNECT_MILLIS = 3_000;

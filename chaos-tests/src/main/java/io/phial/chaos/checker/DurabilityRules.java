@@ -78,8 +78,8 @@ final class DurabilityRules {
 
   private void checkAnswers() {
     for (Attempt one : attempts) {
-      boolean isCalm =
-          !history.isLossy() && history.outages(one.beginMillis(), one.endMillis()).isEmpty();
+      long fromMillis = one.beginMillis() - Checker.NEAR_MILLIS;
+      boolean isCalm = !history.isLossy() && history.outages(fromMillis, one.endMillis()).isEmpty();
       if (isCalm && one.isUnsure() && (one.verb() != Verb.PING || hasValidUrl(one))) {
         find(Rule.RECOVERY, "without any fault at " + seconds(one.beginMillis()) + ": " + one);
       } else if (one.is(Status.DONE) && isWithoutAnyDisk(one)) {
