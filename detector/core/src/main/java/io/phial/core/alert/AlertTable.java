@@ -78,7 +78,7 @@ public final class AlertTable {
   private static final String UNEXPLAINED = "is failing";
 
   /** Further groups below their minimum name no members, so that the alerts fit into a message. */
-  private static final int NAMING_GROUPS_MAX = 100;
+  static final int NAMING_GROUPS_MAX = 100;
 
   /** After a partition, the nodes get this long to correct each other's verdicts. */
   static final long CONFIRM_MILLIS = 10_000;

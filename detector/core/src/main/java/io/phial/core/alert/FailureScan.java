@@ -169,8 +169,10 @@ public final class FailureScan {
 
   private void doubt(int row, long nowNanos) {
     String id = shard.id(row);
+    boolean mayHaveMore = alertedGroups.size() >= AlertTable.NAMING_GROUPS_MAX;
     health.expected().groupsOf(id).stream()
-        .filter(group -> alertedGroups.contains(group) && health.isLiveMember(row, id, nowNanos))
+        .filter(group -> mayHaveMore || alertedGroups.contains(group))
+        .filter(group -> health.isLiveMember(row, id, nowNanos))
         .forEach(group -> pass.doubted.merge(group, 1, Integer::sum));
   }
 

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param members by group, the failing members of the groups that were asked about, and of managed
  *     groups with one that fails in place
  * @param blindness why verdicts are overdue, by cause
- * @param doubted by group that was asked about, how many live members are SUSPECT or UNKNOWN, or
+ * @param doubted by group that may have an alert, how many live members are SUSPECT or UNKNOWN, or
  *     have failed their last check
  */
 public record ScanResult(

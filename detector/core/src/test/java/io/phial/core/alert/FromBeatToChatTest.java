@@ -302,6 +302,21 @@ class FromBeatToChatTest {
   }
 
   @Test
+  void shouldDoubtTheMembersOfMoreGroupsThanNameTheirs() {
+    List<String> groups = IntStream.range(0, 110).mapToObj(i -> "shop/g" + i).toList();
+    groups.forEach(group -> minimums.put(group, 1));
+    groups.forEach(group -> start(group + "/a"));
+    pass(30);
+    groups.forEach(group -> fail(group + "/a", "crashed"));
+    pass(60);
+    groups.forEach(group -> start(group + "/b"));
+    pass(24);
+    beating.clear();
+    pass(120);
+    assertThat(news()).filteredOn(it -> it.startsWith("CLOSED")).isEmpty();
+  }
+
+  @Test
   void shouldGiveAManagedGroupOneAlertForAHungMemberAndItsCause() {
     manage("", "shop/web/a", "shop/web/b");
     pass(30);
