@@ -120,7 +120,11 @@ public final class Job {
       return;
     }
     long nextMillis = cron.nextMillis(beforeMillis + EARLY_MILLIS);
-    if (nextMillis > nowMillis - stepMillis
+    // If the clock is corrected, the report moves again. It must not then cover a run that is due.
+    boolean isInGrace =
+        nextMillis + graceNanos / MILLI > nowMillis - stepMillis
+            && nextMillis > beforeMillis - stepMillis + EARLY_MILLIS;
+    if ((nextMillis > nowMillis - stepMillis || isInGrace)
         && nextMillis > cron.nextMillis(lastMillis + EARLY_MILLIS)) {
       lastNanos -= stepMillis * MILLI;
       forgetNextRun();

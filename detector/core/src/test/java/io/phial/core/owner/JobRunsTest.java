@@ -532,6 +532,19 @@ class JobRunsTest {
   }
 
   @Test
+  void shouldNotAskAgainForARunWithinTheGraceOfTheNext() {
+    var schedule = new Schedule("*/5 * * * *", "", 0, 60 * SECOND, 0);
+    report(ClientSpec.of(ID).withSchedule(schedule), SUCCESS);
+    f.pass(305_000);
+    f.stepMillis = -20_000;
+    f.pass(5_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+    f.stepMillis = 0;
+    f.pass(120_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
   void shouldMissAFirstRunThatWasDueBeforeTheSavedRecordCameBack() {
     f.pass(90_000);
     expectFor(1, Map.of(ID, SOON));
