@@ -52,7 +52,7 @@ public final class CheckTable {
 
     long incarnation;
 
-    /** True if the service was found ALIVE during its present failures in a row. */
+    /** True if the service was found ALIVE or UNKNOWN during its present failures in a row. */
     boolean wasInterrupted;
 
     /** For how long a DEAD service had been passing its checks when it told of that. */
@@ -299,8 +299,8 @@ public final class CheckTable {
     return entry == null ? 0 : entry.passingNanos;
   }
 
-  /** No outage reaches back beyond an ALIVE, so the failures before it must count by themselves. */
-  public void onAlive(int row) {
+  /** No outage reaches back beyond an ALIVE or UNKNOWN, so earlier failures count by themselves. */
+  public void onInterrupted(int row) {
     Entry entry = entry(row);
     if (entry != null) {
       entry.wasInterrupted = entry.window.isFailing();

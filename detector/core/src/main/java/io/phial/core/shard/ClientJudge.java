@@ -600,8 +600,8 @@ final class ClientJudge {
     } else {
       arm(row);
     }
-    if (to == Verdict.ALIVE && before != Evidence.TAKEOVER) {
-      checks.onAlive(row);
+    if (to == Verdict.UNKNOWN || (to == Verdict.ALIVE && before != Evidence.TAKEOVER)) {
+      checks.onInterrupted(row);
     }
     sink.onVerdict(
         row,

@@ -121,6 +121,15 @@ class CheckResultsTest {
   }
 
   @Test
+  void shouldKeepTheFailuresBeforeACallThatCouldNotBeMade() {
+    probe("...xx");
+    second(NOT_MADE);
+    probe("xx");
+    assertThat(f.verdicts()).containsExactly(ALIVE, UNKNOWN, DEAD);
+    assertThat(failedChecks()).hasSize(4);
+  }
+
+  @Test
   void shouldCountFailuresAcrossATakeover() {
     probe("...xx");
     f.pass(600);
