@@ -155,7 +155,9 @@ final class AllowedLosses {
                             || it.kind() == NodeFault.Kind.FREEZE
                             || it.kind() == NodeFault.Kind.PAUSES)
                         && it.hits(partition.fault().node())
-                    : it.kind().isStop() && !it.hits(partition.fault().node()));
+                    : it.kind() == NodeFault.Kind.SHRINK
+                        ? partition.fault().hits(it.node())
+                        : it.kind().isStop() && !it.hits(partition.fault().node()));
   }
 
   /** True if the owner may have been away at a start, and the node that saved it went down too. */

@@ -597,6 +597,7 @@ public final class Checker {
             () ->
                 AllowedLosses.hidesOnlyCopy(history, act.endMillis(), event.atMillis())
                     .or(() -> partitionBeforeCopy(act, event))
+                    .or(() -> unmergedPartition(act, event))
                     .filter(it -> event.is(DEAD) && event.isPartial() && mustHold(act)));
   }
 
@@ -606,6 +607,15 @@ public final class Checker {
     return AllowedLosses.hidesOnlyCopy(
             history, report.endMillis(), event.atMillis(), NodeFault.Kind.PARTITION::equals)
         .filter(it -> effects.stream().anyMatch(it::cutsOffJudgeOf) && !it.cutsOffJudgeOf(event));
+  }
+
+  /** Returns the healed partition whose other side took a report before the two had merged. */
+  private Optional<Outage> unmergedPartition(Act report, Event event) {
+    List<Event> effects = between(report.beginMillis(), report.endMillis() + 1, e -> true);
+    return partitions(event.atMillis(), event.atMillis())
+        .filter(it -> it.healedMillis() <= report.beginMillis() && !it.cutsOffJudgeOf(event))
+        .filter(it -> effects.stream().anyMatch(it::cutsOffJudgeOf))
+        .findFirst();
   }
 
   /**

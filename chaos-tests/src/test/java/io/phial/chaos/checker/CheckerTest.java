@@ -466,6 +466,22 @@ class CheckerTest {
     }
   }
 
+  @Test
+  void shouldAllowAPartialDeathUntilTheSidesOfAHealedPartitionHaveMerged() {
+    leftAfterHealing().partialBy(1, 35, "DEAD").event(39, "LEFT").breaks();
+    leftAfterHealing().event(1, 35, "DEAD", false, "").event(39, "LEFT").breaks(CONFIRMATIONS);
+    leftAfterHealing().partialBy(1, 45, "DEAD").event(49, "LEFT").breaks(CONFIRMATIONS);
+  }
+
+  /** The first node is cut off until 30 s, confirms a goodbye, and has rejoined at 40 s. */
+  private static Client leftAfterHealing() {
+    Client client = running();
+    NodeFault partition = new NodeFault(NodeFault.Kind.PARTITION, 0, 0, 0, 20_000);
+    client.history.add(
+        new History.Outage(partition, 10_000, 30_000, 40_000, History.Extent.SINGLE));
+    return client.says(31, GOODBYE, 0, ACKNOWLEDGED).event(31, "LEFT");
+  }
+
   private static Client leftWhileStoreAway(int until) {
     return running()
         .fault(NodeFault.Kind.STORE_AWAY, 1, until)
