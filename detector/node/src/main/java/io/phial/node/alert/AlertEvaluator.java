@@ -131,6 +131,7 @@ public final class AlertEvaluator {
   private List<String> silent = List.of();
   private boolean wasCalm;
   private boolean isBehindOthers;
+  private boolean isWaking;
   private long behindSinceNanos;
   private long lastNanos;
   private long lastEventCount;
@@ -396,11 +397,15 @@ public final class AlertEvaluator {
     boolean mayBeBehind =
         isAfterStall() || !compared.containsAll(port.peers()) || facts.hasUnread();
     boolean wasWaiting = isBehindOthers;
-    isBehindOthers = mayBeBehind && survey.coverage() != HealthSurvey.Coverage.MINORITY;
+    boolean isCutOff = survey.coverage() == HealthSurvey.Coverage.MINORITY;
+    isBehindOthers = mayBeBehind && !isCutOff;
     if (!wasWaiting || behindSinceNanos - resumedNanos < 0) {
       behindSinceNanos = nowNanos;
     }
-    return isBehindOthers && nowNanos - behindSinceNanos < COMPARE_NANOS;
+    // A partition may have healed during a stall. A node that keeps stalling must send all the
+    // same.
+    isWaking = !isWaking && hasStalled && nowNanos - resumedNanos < TICK_MILLIS * Nanos.MILLI / 2;
+    return isBehindOthers ? nowNanos - behindSinceNanos < COMPARE_NANOS : isWaking && isCutOff;
   }
 
   private boolean save() {

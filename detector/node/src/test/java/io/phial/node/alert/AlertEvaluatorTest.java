@@ -308,6 +308,24 @@ class AlertEvaluatorTest {
   }
 
   @Test
+  void shouldLookOnceMoreAfterAPauseWhetherItIsStillCutOff() throws Exception {
+    Node first = new Node("n1", 0);
+    new Node("n2", 0).process.isFrozen = true;
+    first.process.isCutOff = true;
+    set("pump", Health.DEAD);
+    pass(6);
+    assertThat(pager).isEmpty();
+
+    for (int pause = 1; pause <= 2; pause++) {
+      first.process.isFrozen = true;
+      pass(10);
+      first.process.isFrozen = false;
+      pass(1);
+      assertThat(pager).as("a node that keeps pausing must still send").hasSize(pause - 1);
+    }
+  }
+
+  @Test
   void shouldNotResolveAfterAPauseWhatItsStandInHasKeptOpen() throws Exception {
     Node first = new Node("n1", 0);
     new Node("n2", 0);
