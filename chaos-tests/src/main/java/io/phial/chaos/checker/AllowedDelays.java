@@ -124,15 +124,20 @@ final class AllowedDelays {
       while (last < deaths.length && deaths[last] - atMillis <= TOGETHER_MILLIS) {
         last++;
       }
-      if (last - first >= MASS_FAILURE_MIN
-          && last - first > beating(clients, atMillis) / MASS_FAILURE_DIVISOR) {
-        // A fault can keep the nodes from noticing the mass failure until its deadline has passed.
-        long noticedMillis =
-            afterFaults(
-                atMillis - Story.INTERVAL_MILLIS,
-                Long.MAX_VALUE,
-                atMillis + MASS_FAILURE_DEADLINE_MILLIS,
-                Story.INTERVAL_MILLIS);
+      if (last - first < MASS_FAILURE_MIN) {
+        continue;
+      }
+      // A fault can keep the nodes from noticing the mass failure until its deadline has passed.
+      long noticedMillis =
+          afterFaults(
+              atMillis - Story.INTERVAL_MILLIS,
+              Long.MAX_VALUE,
+              atMillis + MASS_FAILURE_DEADLINE_MILLIS,
+              Story.INTERVAL_MILLIS);
+      // Others may have ended by then.
+      long services =
+          Math.min(beating(clients, atMillis), beating(clients, noticedMillis) + last - first);
+      if (last - first > services / MASS_FAILURE_DIVISOR) {
         massFailures.add(
             new Period(atMillis, noticedMillis + MASS_FAILURE_MILLIS, MASS_FAILURE_MILLIS, false));
         first = last - 1;

@@ -197,10 +197,8 @@ public final class Checker {
         && !isJob()
         && !isCutOff(fromMillis - BOUND_MILLIS, untilMillis)
         // Nobody misses nodes that had left in order and have started behind a partition.
-        && !history.outages(fromMillis, untilMillis).stream()
-            .map(it -> it.fault().kind())
-            .toList()
-            .containsAll(List.of(NodeFault.Kind.SHRINK, NodeFault.Kind.PARTITION))
+        && (partitions(fromMillis, untilMillis).findAny().isEmpty()
+            || history.outages(fromMillis, untilMillis).stream().noneMatch(this::leavesOneNode))
         && between(fromMillis, untilMillis + CROSSING_MILLIS, isOver).isEmpty()
         && !isTrue(DEAD, untilMillis)
         && !isTrue(LEFT, untilMillis)
@@ -211,6 +209,11 @@ public final class Checker {
                 untilMillis,
                 kind -> kind.isRestart() || kind == NodeFault.Kind.FREEZE)
             .isEmpty();
+  }
+
+  private boolean leavesOneNode(Outage outage) {
+    return outage.is(NodeFault.Kind.SHRINK)
+        || (outage.fault().kind().isStop() && history.snapshots().size() == 2);
   }
 
   /** True if the client must not count for its group at any time in a period. */
