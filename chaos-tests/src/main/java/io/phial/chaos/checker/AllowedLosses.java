@@ -141,7 +141,9 @@ final class AllowedLosses {
   /** A node that restarts while it is cut off may hear no client, or lose what it has heard. */
   private static boolean restartsBehind(History history, History.Outage partition) {
     return history.outages(partition.beginMillis(), partition.healedMillis()).stream()
-        .anyMatch(it -> it.fault().kind().isRestart() && it.fault().hits(partition.fault().node()));
+        .map(History.Outage::fault)
+        .filter(it -> it.kind().isRestart())
+        .anyMatch(it -> it.hits(partition.fault().node()) || it.hits(partition.fault().peer()));
   }
 
   /** The others cannot know that a node which was down or frozen is back behind a partition. */

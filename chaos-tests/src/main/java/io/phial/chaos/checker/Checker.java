@@ -471,9 +471,12 @@ public final class Checker {
   /** True if a client spent its whole deadline on nodes that had left, or were cut off. */
   private boolean triesUnreachableNodes(Act move) {
     return move.endMillis() > deadlines.earliestMillis(move)
-        && (isCutOff(move.beginMillis(), move.beginMillis())
-            || history.outages(move.beginMillis(), move.beginMillis()).stream()
-                .anyMatch(it -> it.is(NodeFault.Kind.SHRINK)));
+        && history.outages(move.beginMillis(), move.beginMillis()).stream()
+            .anyMatch(
+                it ->
+                    it.is(NodeFault.Kind.SHRINK)
+                        || (it.is(NodeFault.Kind.PARTITION)
+                            && it.healedMillis() > move.beginMillis()));
   }
 
   /** The next full minute may come at once, all the more if a clock steps. */
