@@ -136,6 +136,9 @@ public final class Router {
 
     boolean isHeld;
 
+    /** Why the owner has refused the opening that this request waited for. */
+    Reply.@Nullable Refused refusalOfOpening;
+
     /** Introduces the connection whose end this request reports. */
     @Nullable Delivery reopening;
 
@@ -777,6 +780,12 @@ public final class Router {
       return;
     }
     requests.remove(answer.request());
+    if (answer.reply() instanceof Reply.Refused refused) {
+      request.followers.forEach(follower -> follower.refusalOfOpening = refused);
+    } else if (answer.reply() == Status.REPLACED && request.refusalOfOpening != null) {
+      // The other connection may be an earlier one of the same client, which must try again.
+      request.answer(request.refusalOfOpening);
+    }
     sendFollowers(request, nowNanos);
     if (request.delivery.report().from() instanceof Sender.Connected from) {
       onNotice(from, answer.reply(), nowNanos);

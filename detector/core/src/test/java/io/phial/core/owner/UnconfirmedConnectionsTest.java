@@ -133,6 +133,19 @@ class UnconfirmedConnectionsTest {
   }
 
   @Test
+  void shouldNotCallAConnectionReplacedWhoseOpeningWasOnlyRefused() {
+    f.everySecond(3, f.n2.connect(tcp(1))::beat);
+    f.n1.isFrozen = true;
+    List<Reply> replies = f.n3.connect(tcp(1), 5 * SECOND).goodbye();
+    f.n1.isFrozen = false;
+    f.pass(100);
+
+    // REPLACED would confirm a goodbye that has had no effect.
+    assertThat(f.verdict()).isEqualTo(ALIVE);
+    assertThat(replies).singleElement().isInstanceOf(Reply.Refused.class);
+  }
+
+  @Test
   void shouldNotDisturbAClientThatHasReturnedToSuchANode() {
     connect(new Case(false, false, false, false, false));
     f.n3.router.onOwnDeath(f.now);
