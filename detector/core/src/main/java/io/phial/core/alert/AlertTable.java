@@ -732,7 +732,7 @@ public final class AlertTable {
         continue;
       }
       // Only a failure shows whether a client is a job.
-      hasJob |= health != null && health.isFailing() ? health.isOfJob() : entry.hasJob;
+      hasJob |= (health != null && health.isFailing()) ? health.isOfJob() : entry.hasJob;
       if (health != null) {
         entry.isFound = true;
         if (health.isFailing()) {
