@@ -24,6 +24,7 @@ import io.phial.node.replication.ServiceStatePage;
 import io.phial.node.replication.StorageQuota;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.security.SecureRandom;
@@ -172,7 +173,12 @@ final class ReplicationWiring implements Peers {
     disk.prune(pruner, replicatedStore.runningMillis())
         .otherwise(false)
         .onSuccess(
-            hasMore -> replicatedStore.loop().later(hasMore ? 0 : PRUNE_MILLIS, this::prune));
+            hasMore -> {
+              // With a timer alone, a flood would fill as much as the disk can take meanwhile.
+              Promise<Void> due = disk.nextPruning(pruner);
+              replicatedStore.loop().later(hasMore ? 0 : PRUNE_MILLIS, due::tryComplete);
+              due.future().onSuccess(it -> prune());
+            });
   }
 
   /**

@@ -163,6 +163,11 @@ public final class HistoryPruner {
     this.bytesMax = bytesMax;
   }
 
+  /** Returns how many bytes may be written before the next step. */
+  long bytesBetweenSteps() {
+    return bytesMax / 8;
+  }
+
   /** Says so for a day after the size has cut the history short, or shrinking has failed. */
   public List<String> problems() {
     String tenant = cutTenant;

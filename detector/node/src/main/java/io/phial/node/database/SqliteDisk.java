@@ -9,6 +9,7 @@ import io.phial.node.replication.Disk;
 import io.phial.node.replication.ServiceStatePage;
 import io.phial.node.replication.ServiceTimingStore;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +49,8 @@ public final class SqliteDisk implements Disk, ServiceTimingStore {
   private final long startNanos = System.nanoTime();
   private volatile @Nullable LastProcess previous;
   private volatile RetentionWatermarks keptSince = RetentionWatermarks.ALWAYS;
+  private final AtomicLong bytesUntilPruning = new AtomicLong();
+  private volatile Promise<Void> pruningDue = Promise.promise();
 
   /** Takes the id of this node. */
   public SqliteDisk(Database database, String node) {
@@ -80,6 +84,17 @@ public final class SqliteDisk implements Disk, ServiceTimingStore {
                       .write("history", connection -> keptSince = cut.run(connection))
                       .map(true);
             });
+  }
+
+  /**
+   * Returns a promise that completes, on the writer's thread, once so much more has been written
+   * that pruning should not wait for its timer. Only the latest one does.
+   */
+  public Promise<Void> nextPruning(HistoryPruner pruner) {
+    Promise<Void> due = Promise.promise();
+    bytesUntilPruning.set(pruner.bytesBetweenSteps());
+    pruningDue = due;
+    return due;
   }
 
   /**
@@ -170,7 +185,12 @@ public final class SqliteDisk implements Disk, ServiceTimingStore {
 
   @Override
   public Future<Void> write(DiskState changes) {
-    return database.write("facts and history", connection -> write(connection, changes, self()));
+    Future<Void> written =
+        database.write("facts and history", connection -> write(connection, changes, self()));
+    if (bytesUntilPruning.addAndGet(-changes.rows().stream().mapToLong(Row::bytes).sum()) < 0) {
+      pruningDue.tryComplete();
+    }
+    return written;
   }
 
   private LastProcess self() {

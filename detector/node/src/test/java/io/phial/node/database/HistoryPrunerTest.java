@@ -107,6 +107,18 @@ class HistoryPrunerTest {
   }
 
   @Test
+  void shouldBeDueAsSoonAsAFloodHasWrittenAnEighthOfTheSize() throws Exception {
+    var due = disk.nextPruning(pruner).future();
+    addMany(ReplicationLane.HISTORY, "run", "failed", 100);
+    write();
+    assertThat(due.isComplete()).isFalse();
+
+    addMany(ReplicationLane.HISTORY, "run", "failed", 5_000);
+    write();
+    assertThat(due.isComplete()).isTrue();
+  }
+
+  @Test
   void shouldNotKeepAClientAliveWhoseDeathWasPrunedOnTheSameDay() throws Exception {
     var hourly = new HistoryPruner(Duration.ofHours(1), BYTES_MAX);
     add(ReplicationLane.VERDICTS, "client", "up", "ALIVE");
