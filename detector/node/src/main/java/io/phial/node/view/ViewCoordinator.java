@@ -211,7 +211,9 @@ public final class ViewCoordinator extends VerticleBase {
       return;
     }
     boolean isSettled = at - companySinceNanos >= SPLIT_NANOS;
-    if (!isSettled || current == null || base == null || slotOwners.isOutdated()) {
+    // A node that was declared dead waits for the majority's view, unless it cannot reach them.
+    boolean isOutdated = slotOwners.isOutdated();
+    if (!isSettled || current == null || base == null || (isOutdated && now.rosterMajority())) {
       return;
     }
     List<NodeInfo> ownSide =
@@ -224,7 +226,7 @@ public final class ViewCoordinator extends VerticleBase {
               .filter(node -> reached.contains(node.id()))
               .toList();
     }
-    if (ownSide.isEmpty() || ownSide.equals(current.nodes())) {
+    if (ownSide.isEmpty() || (ownSide.equals(current.nodes()) && !isOutdated)) {
       return;
     }
     now.members().stream()

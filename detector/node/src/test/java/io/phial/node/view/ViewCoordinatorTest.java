@@ -596,6 +596,31 @@ class ViewCoordinatorTest {
   }
 
   @Test
+  void shouldGoOnAloneEachTimeThatItIsCutOffAfterItsDeath() {
+    SlotOwners slots = new SlotOwners("n2");
+    ViewCoordinator viewCoordinator =
+        new ViewCoordinator(slots, store, () -> gossip, (previous, next) -> {}, () -> nowNanos);
+    store.view = ShardsFixture.view("n1", "n2");
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
+    pass(viewCoordinator);
+    store.away = true;
+    gossip =
+        new GossipLoop.Snapshot(
+            List.of(member("n1", PeerState.UNREACHABLE), member("n2", PeerState.ALIVE)),
+            false,
+            false,
+            1);
+    for (int death = 0; death < 2; death++) {
+      slots.outdate();
+      for (int i = 0; i < 10; i++) {
+        pass(viewCoordinator);
+      }
+      assertThat(slots.isOwnSide()).isTrue();
+      assertThat(slots.view()).isEqualTo(ShardsFixture.view("n2"));
+    }
+  }
+
+  @Test
   void shouldGoOnAloneWhenItIsCutOffBeforeItGetsSlots() {
     store.view = ShardsFixture.view("n1");
     gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
