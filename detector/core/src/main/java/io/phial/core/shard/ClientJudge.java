@@ -618,7 +618,11 @@ final class ClientJudge {
     if (window != null && window.isFailing()) {
       return new Onset(window.failingSinceNanos() - window.gapNanos(), window.failingSinceNanos());
     } else if (probe != null && probe.isBlind()) {
-      return new Onset(to == Verdict.UNKNOWN ? missedNanos : probe.blindSinceNanos, nowNanos);
+      // A check stands for one interval from its call, however late its result has come.
+      long dueNanos = clients.lastArrivalNanos(row) - probe.callNanos + clients.intervalNanos(row);
+      return new Onset(
+          to == Verdict.UNKNOWN ? Nanos.earlier(nowNanos, dueNanos) : probe.blindSinceNanos,
+          nowNanos);
     } else if ((to == Verdict.ALIVE || to == Verdict.LEFT) && !isJob(row)) {
       // Its report may have waited for as long as this node was blind.
       long sinceNanos = nowNanos - checks.passingNanos(row);

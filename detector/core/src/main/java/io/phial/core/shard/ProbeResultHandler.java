@@ -102,7 +102,9 @@ public final class ProbeResultHandler {
     boolean isMade = result.outcome() != ProbeResult.Outcome.NOT_MADE;
     if (isMade) {
       long gapNanos = gapNanos(row, beganNanos);
-      Objects.requireNonNull(clients.probe(row)).gapNanos = gapNanos;
+      ProbeState probe = Objects.requireNonNull(clients.probe(row));
+      probe.gapNanos = gapNanos;
+      probe.callNanos = Math.max(0, nowNanos - beganNanos);
       judge.checks().add(row, result.cause(), beganNanos, gapNanos);
       judge.clearSilenceState(row);
       if (result.outcome() == ProbeResult.Outcome.PASSED) {

@@ -11,6 +11,9 @@ final class ProbeState {
   /** For how long calls were missing before its last result. */
   long gapNanos;
 
+  /** How long before its last result that call began. */
+  long callNanos;
+
   boolean isBlind() {
     return !trouble.isEmpty();
   }

@@ -207,6 +207,18 @@ class CheckResultsTest {
   }
 
   @Test
+  void shouldCountAPassForOneIntervalFromItsCallThoughItsResultCameLate() {
+    probe("...");
+    f.pass(3_000);
+    f.n1.send(new Report.Probed(udp(0), new ProbeResult(ProbeResult.Outcome.PASSED, ""), 4, 2_000));
+    long calledNanos = f.now - 2 * SECOND;
+    f.everySecond(10, () -> f.n1.send(NOT_MADE));
+
+    assertThat(f.verdict()).isEqualTo(UNKNOWN);
+    assertThat((last().onset().knownUntilNanos() - calledNanos) / MILLI).isBetween(950L, 1_050L);
+  }
+
+  @Test
   void shouldNotStretchAnOutageOverTheTimeWithoutCalls() {
     probe(".xx");
     f.everySecond(20, () -> f.n1.send(NOT_MADE));
