@@ -284,7 +284,7 @@ final class AvailabilityRules {
     long waitMillis = Math.min(AlertRules.FIRST_CLOSE_MILLIS, history.closeAfterMillis());
     for (Incident it :
         Stream.concat(closed.stream(), history.listedIncidents().stream()).toList()) {
-      long saidMillis = it.saidMillis() + (closed.contains(it) ? waitMillis : 0);
+      long saidMillis = closed.contains(it) ? closedMillis(it, waitMillis) : it.saidMillis();
       boolean isJudged =
           it.isMeasured()
               && history.outages(saidMillis - SETTLED_MILLIS, saidMillis + FRESH_MILLIS).isEmpty()
@@ -324,6 +324,16 @@ final class AvailabilityRules {
             text + " at " + seconds(told.atMillis()) + ", but " + own);
       }
     }
+  }
+
+  /** Single failed checks lengthen an incident, but do not keep its alert open for longer. */
+  private long closedMillis(Incident incident, long waitMillis) {
+    return history.notices(Notification.Reader.PAGER).stream()
+        .filter(it -> it.news() == Notification.News.CLOSED)
+        .filter(it -> it.subject().equals(incident.subject()))
+        .mapToLong(Notification::atMillis)
+        .filter(atMillis -> atMillis >= incident.recoveredMillis())
+        .reduce(incident.recoveredMillis() + waitMillis, Math::min);
   }
 
   private boolean goesOn(String subject, long fromMillis) throws IOException, InterruptedException {

@@ -31,6 +31,7 @@ import io.phial.chaos.checker.History.Event;
 import io.phial.chaos.checker.Result.Finding;
 import io.phial.chaos.checker.Result.Rule;
 import io.phial.chaos.checker.Story.Action;
+import io.phial.core.alert.Alert;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -650,7 +651,30 @@ class CheckerTest {
     assertThat(brokenIfAlwaysShownUp(relapsed)).doesNotContain(Rule.SAME_NUMBERS);
   }
 
-  private static List<Rule> brokenIfAlwaysShownUp(Client client) {
+  @Test
+  void shouldCompareTheLengthOfAnAlertOnlyIfItReallyClosedLongAfterAFault() {
+    for (long closedMillis : List.of(21_000L, 40_000L)) {
+      Client client = running().fault(FREEZE, 2, 7);
+      client.history.listen(Notification.Reader.PAGER);
+      client.history.add(
+          new Notification(
+              Notification.Reader.PAGER,
+              closedMillis,
+              Notification.News.CLOSED,
+              "",
+              Alert.Kind.CLIENT,
+              ID,
+              1,
+              List.of(),
+              ""));
+      var row = new ReportedAvailability.Incident("", ID, true, 10_000, 20_000, 10_000, 20_000);
+      assertThat(brokenIfAlwaysShownUp(client, row).contains(Rule.SAME_NUMBERS))
+          .isEqualTo(closedMillis == 40_000);
+    }
+  }
+
+  private static List<Rule> brokenIfAlwaysShownUp(
+      Client client, ReportedAvailability.Incident... closed) {
     var numbers =
         new ReportedAvailability() {
           @Override
@@ -660,7 +684,7 @@ class CheckerTest {
 
           @Override
           public List<Incident> closedAlerts(int node) {
-            return List.of();
+            return List.of(closed);
           }
         };
     client.history.add(new History.Snapshot(0, 100_000, Map.of(ID, "DEAD"), client.log));
