@@ -47,7 +47,8 @@ public final class AlertTable {
   /** An alert closes after this much health, unless its subject has relapsed. */
   public static final long FIRST_STEADY_MILLIS = 30_000;
 
-  private static final long CLOCK_NOISE_MILLIS = 5;
+  /** A time moves by up to this much when it is converted to Unix time and back. */
+  public static final long CLOCK_NOISE_MILLIS = 5;
 
   /**
    * A client joins a grouped alert only this soon after the previous one. Later, it is a separate

@@ -1,6 +1,7 @@
 package io.phial.node.admin;
 
 import io.phial.core.alert.Alert;
+import io.phial.core.alert.AlertTable;
 import io.phial.core.alert.Incident;
 import io.phial.core.replication.Row;
 import io.phial.node.availability.Availability;
@@ -170,9 +171,11 @@ public final class AvailabilityQuery {
     return of(clients, isGroup ? subject : "", 0, fromMillis, nowMillis, 0)
         .compose(
             answer -> {
+              // An earlier measurement may have dated the alert from the very row that, now that
+              // both sides of a partition are known, ends the downtime.
               List<Downtime> own =
                   answer.availability.downtimes().stream()
-                      .filter(one -> one.toMillis() > foundMillis)
+                      .filter(one -> one.toMillis() >= foundMillis - AlertTable.CLOCK_NOISE_MILLIS)
                       .toList();
               NavigableMap<Long, Long> unknowns = answer.availability.unknowns();
               if (own.isEmpty()) {

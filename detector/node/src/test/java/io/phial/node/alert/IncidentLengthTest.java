@@ -71,6 +71,14 @@ class IncidentLengthTest {
   }
 
   @Test
+  void shouldFindADowntimeThatEndsWhereTheAlertWasDatedFrom() {
+    verdict(255, "ALIVE");
+    verdict(260, "DEAD");
+    verdict(290, "ALIVE");
+    assertThat(lengthOfClient(290, 300)).isEqualTo("30s");
+  }
+
+  @Test
   void shouldCountOnlyKnownTimeWhileAnAlertIsOpen() {
     verdict(0, "ALIVE");
     verdict(110, "DEAD");
