@@ -55,7 +55,8 @@ final class SimHistory implements HistoryReader {
         row.text().state(),
         details.getLong("knownUntil", 0L),
         details.getLong("since", 0L),
-        details.getString("from", ""));
+        details.getString("from", ""),
+        details.getBoolean("broker", false));
   }
 
   private Stream<Row> rows(String kind, String subject) {

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -102,7 +103,7 @@ public record Availability(
     List<Change> all = new ArrayList<>();
     timelines.forEach(
         (id, timeline) -> {
-          List<Change> changes = changes(timeline, fromMillis, toMillis);
+          List<Change> changes = changes(timeline, unknown, fromMillis, toMillis);
           if (!changes.isEmpty()) {
             clients.put(id, new Sum(unknown, fromMillis, toMillis, 0).of(changes, new TreeMap<>()));
             all.addAll(changes);
@@ -124,13 +125,16 @@ public record Availability(
         group.unknowns);
   }
 
-  private static List<Change> changes(Timeline timeline, long fromMillis, long toMillis) {
+  private static List<Change> changes(
+      Timeline timeline, UnknownPeriods unknown, long fromMillis, long toMillis) {
     NavigableMap<Long, State> states = states(timeline.steps().stream().sorted(ORDER).toList());
     NavigableMap<Long, Long> failed = FailedCheckRows.stretches(timeline);
+    boolean isViaBroker = timeline.steps().stream().anyMatch(Step::isViaBroker);
+    Set<Long> broker = isViaBroker ? unknown.brokerChanges() : Set.of();
     List<Change> changes = new ArrayList<>();
     State before = null;
     for (long atMillis :
-        Stream.of(List.of(fromMillis), states.keySet(), failed.keySet(), failed.values())
+        Stream.of(List.of(fromMillis), states.keySet(), failed.keySet(), failed.values(), broker)
             .flatMap(times -> times.stream().filter(at -> at >= fromMillis && at < toMillis))
             .sorted()
             .toList()) {
@@ -142,6 +146,9 @@ public record Availability(
           && state != State.DOWN
           && state != State.LEFT) {
         state = State.FAILED;
+      } else if (state == State.DOWN && isViaBroker && unknown.isBrokerAway(atMillis)) {
+        // A live device gets the verdict UNKNOWN then. A DEAD one may have run unheard.
+        state = State.UNKNOWN;
       }
       if (state != before) {
         changes.add(new Change(atMillis, before, state));

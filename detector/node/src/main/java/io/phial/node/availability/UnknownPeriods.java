@@ -7,6 +7,8 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +41,8 @@ public final class UnknownPeriods {
     CATCHING_UP,
     /** It did not hear some clients. The row does not say which, so it counts for all. */
     HALF_BLIND,
+    /** It did not hear the devices behind the MQTT broker. */
+    NO_BROKER,
     LOST
   }
 
@@ -48,6 +52,8 @@ public final class UnknownPeriods {
 
   /** The length of all gaps before the one that starts at a time, and that gap. */
   private final TreeMap<Long, Map.Entry<Long, Gap>> byStart = new TreeMap<>();
+
+  private final NavigableMap<Long, Boolean> isBrokerAway = new TreeMap<>();
 
   /** Finds the gaps between two times. Rows from before {@code keptMillis} may be missing. */
   public UnknownPeriods(List<Row> rows, long fromMillis, long toMillis, long keptMillis) {
@@ -61,6 +67,12 @@ public final class UnknownPeriods {
       Map<Claim, Integer> claims = nodes.computeIfAbsent(edge.node, id -> new HashMap<>());
       claims.merge(edge.claim, edge.change, (one, two) -> one + two == 0 ? null : one + two);
       nodes.remove(edge.node, Map.of());
+      boolean isAway =
+          nodes.values().stream()
+              .anyMatch(it -> it.containsKey(Claim.NO_BROKER) && !it.containsKey(Claim.OUT));
+      if (isAway != isBrokerAway(atMillis)) {
+        isBrokerAway.put(atMillis, isAway);
+      }
     }
     add(atMillis, toMillis, Cause.DOWN);
     long sumMillis = 0;
@@ -94,8 +106,9 @@ public final class UnknownPeriods {
     return switch (String.valueOf(RowJsonParser.<String>read(row, it -> it.getString("cause")))) {
       case "STALL", "IMPAIRED", "PARTITION" -> Claim.OUT;
       case "CATCHING_UP" -> Claim.CATCHING_UP;
+      case "BROKER_AWAY" -> Claim.NO_BROKER;
       // These clients get the verdict UNKNOWN, and no other is affected.
-      case "BROKER_AWAY", "NOT_PROBED" -> null;
+      case "NOT_PROBED" -> null;
       default -> Claim.HALF_BLIND;
     };
   }
@@ -136,6 +149,16 @@ public final class UnknownPeriods {
   /** Returns the gaps, oldest first. */
   public List<Gap> gaps() {
     return List.copyOf(gaps);
+  }
+
+  /** Returns the times at which the MQTT broker went away or came back. That is no gap. */
+  Set<Long> brokerChanges() {
+    return isBrokerAway.keySet();
+  }
+
+  boolean isBrokerAway(long millis) {
+    var last = isBrokerAway.floorEntry(millis);
+    return last != null && last.getValue();
   }
 
   /** Returns how much of the time between two others lies outside the gaps. */

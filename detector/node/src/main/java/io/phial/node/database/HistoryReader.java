@@ -34,7 +34,8 @@ public interface HistoryReader {
       String verdict,
       long knownUntilMillis,
       long sinceMillis,
-      String before) {}
+      String before,
+      boolean isViaBroker) {}
 
   /**
    * What has happened to one client.

@@ -41,7 +41,8 @@ public final class HistoryTable implements HistoryReader {
   private static final String VERDICTS =
       "SELECT happened_at, clock, state, iif(json_valid(details), details ->> 'knownUntil', 0),"
           + " iif(json_valid(details), details ->> 'since', 0),"
-          + " coalesce(iif(json_valid(details), details ->> 'from', NULL), '')"
+          + " coalesce(iif(json_valid(details), details ->> 'from', NULL), ''),"
+          + " iif(json_valid(details), details ->> 'broker', 0)"
           + " FROM history INDEXED BY history_by_subject"
           + " WHERE kind = 'client' AND subject = ? AND ";
 
@@ -157,7 +158,8 @@ public final class HistoryTable implements HistoryReader {
                 row.getString(3).intern(),
                 row.getLong(4),
                 row.getLong(5),
-                row.getString(6).intern());
+                row.getString(6).intern(),
+                row.getBoolean(7));
     String lastBefore = VERDICTS + "happened_at < ? ORDER BY happened_at DESC, clock DESC LIMIT 1";
     String within = VERDICTS + "happened_at >= ? AND happened_at < ? LIMIT ?";
     String after = VERDICTS + "happened_at >= ? ORDER BY happened_at LIMIT " + VERDICTS_AFTER;
@@ -197,7 +199,7 @@ public final class HistoryTable implements HistoryReader {
   /** A client's oldest row names the verdict before it, whose own row may have been pruned. */
   private static List<Step> pruned(PreparedStatements asked, String id) throws SQLException {
     return asked.list(
-        row -> new Step(0, Long.MIN_VALUE, row.getString(1), 0, 0, ""),
+        row -> new Step(0, Long.MIN_VALUE, row.getString(1), 0, 0, "", false),
         "SELECT details ->> 'from' AS verdict FROM (SELECT details FROM history"
             + " WHERE kind = 'client' AND subject = ? ORDER BY happened_at, clock LIMIT 1)"
             + " WHERE json_valid(details) AND verdict <> 'UNKNOWN'",

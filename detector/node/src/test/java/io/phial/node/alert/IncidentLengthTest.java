@@ -99,7 +99,7 @@ class IncidentLengthTest {
   }
 
   private void verdict(long seconds, String verdict) {
-    steps.add(new Step(at(seconds), steps.size(), verdict, 0, 0, ""));
+    steps.add(new Step(at(seconds), steps.size(), verdict, 0, 0, "", false));
   }
 
   private static Row row(String kind, String state, long since, long until) {

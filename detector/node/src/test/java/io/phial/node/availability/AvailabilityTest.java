@@ -49,7 +49,8 @@ class AvailabilityTest {
               verdicts[verdicts.length - 1],
               isDated ? Long.parseLong(parts[2]) : 0,
               isDated ? Long.parseLong(parts[3]) : 0,
-              verdicts.length > 1 ? verdicts[0] : ""));
+              verdicts.length > 1 ? verdicts[0] : "",
+              text.endsWith(" broker")));
     }
     return steps;
   }
@@ -210,6 +211,21 @@ class AvailabilityTest {
             new Gap(30, 40, Cause.BLIND),
             new Gap(60, 65, Cause.BLIND),
             new Gap(80, 85, Cause.LOST));
+  }
+
+  @Test
+  void shouldNotKnowWhetherADeviceStayedDeadWhileItsBrokerWasAway() {
+    var times =
+        unknown(
+            0,
+            row("n1", "running", 0, 100),
+            row("n1", "BROKER_AWAY", 50, 70),
+            row("n2", "PARTITION", 30, 100),
+            row("n2", "BROKER_AWAY", 30, 100));
+
+    assertThat(of(times, "0 ALIVE", "40 DEAD 0 20 broker"))
+        .isEqualTo(new Shares(20, 60, 0, 20, 1, 0.25));
+    assertThat(of(times, "0 ALIVE", "40 DEAD 0 20")).isEqualTo(new Shares(20, 80, 0, 0, 1, 0.2));
   }
 
   @Test

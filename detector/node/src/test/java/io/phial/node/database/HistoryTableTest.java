@@ -151,12 +151,19 @@ class HistoryTableTest {
 
   @Test
   void shouldFindWhatALaterRowSaysAboutTheTimeInQuestion() throws Exception {
-    insert(1, 1, "150", "'client'", "'web'", "json_object('knownUntil', 80, 'since', 90)");
+    insert(
+        1,
+        1,
+        "150",
+        "'client'",
+        "'web'",
+        "json_object('knownUntil', 80, 'since', 90, 'broker', json('true'))");
     insert(2, 2, "900", "'checks'", "'web'", "'{}'");
 
     var timeline = await(history.timelines(IdRanges.ALL, 10, 100)).get("web");
 
     assertThat(timeline.steps()).map(Step::knownUntilMillis).containsExactly(80L);
+    assertThat(timeline.steps()).allMatch(Step::isViaBroker);
     assertThat(timeline.steps()).map(Step::sinceMillis).containsExactly(90L);
     assertThat(timeline.failedChecks()).hasSize(1);
   }
