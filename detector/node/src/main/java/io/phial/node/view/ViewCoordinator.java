@@ -107,6 +107,7 @@ public final class ViewCoordinator extends VerticleBase {
   private long overdueSinceNanos;
   private Set<String> company = Set.of();
   private long companySinceNanos;
+  private int deathsBeforeCompany;
   private @Nullable View stored;
   private boolean outdated;
   private long outdatedSinceNanos;
@@ -205,14 +206,17 @@ public final class ViewCoordinator extends VerticleBase {
             && !now.impaired()
             && !stopped
             && drained == null;
-    if (!lone || !reached.equals(company)) {
+    boolean isOutdated = slotOwners.isOutdated();
+    // The news of its own death is often the first that a node hears when a partition ends.
+    int deaths = slotOwners.timesDeclaredDead();
+    if (!lone || !reached.equals(company) || deaths != deathsBeforeCompany) {
       company = lone ? reached : Set.of();
+      deathsBeforeCompany = deaths;
       companySinceNanos = at;
       return;
     }
     boolean isSettled = at - companySinceNanos >= SPLIT_NANOS;
     // A node that was declared dead waits for the majority's view, unless it cannot reach them.
-    boolean isOutdated = slotOwners.isOutdated();
     if (!isSettled || current == null || base == null || (isOutdated && now.rosterMajority())) {
       return;
     }

@@ -621,6 +621,31 @@ class ViewCoordinatorTest {
   }
 
   @Test
+  void shouldNotGoOnAloneAgainWhenTheEndOfThePartitionBringsNewsOfItsDeath() {
+    SlotOwners slots = new SlotOwners("n2");
+    ViewCoordinator viewCoordinator =
+        new ViewCoordinator(slots, store, () -> gossip, (previous, next) -> {}, () -> nowNanos);
+    store.view = ShardsFixture.view("n1", "n2");
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
+    pass(viewCoordinator);
+    store.away = true;
+    gossip =
+        new GossipLoop.Snapshot(
+            List.of(member("n1", PeerState.UNREACHABLE), member("n2", PeerState.ALIVE)),
+            false,
+            false,
+            1);
+    for (int i = 0; i < 10; i++) {
+      pass(viewCoordinator);
+    }
+
+    slots.outdate();
+    pass(viewCoordinator);
+
+    assertThat(slots.isOutdated()).isTrue();
+  }
+
+  @Test
   void shouldGoOnAloneWhenItIsCutOffBeforeItGetsSlots() {
     store.view = ShardsFixture.view("n1");
     gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
