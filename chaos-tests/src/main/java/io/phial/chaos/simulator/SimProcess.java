@@ -165,7 +165,7 @@ final class SimProcess {
     shards.start();
     routing.start();
     expectations = new SimExpectations(this);
-    views = new ViewCoordinator(slots, store, this::gossip, this::onView, this::clock);
+    views = new ViewCoordinator(slots, store, this::gossip, new ViewListener(), this::clock);
     alerts = new SimAlerts(this);
     probes = new SimProbes(this);
     uptime = new UptimeRecorder(replicatedStore, id, shards::takeBlindTimes);
@@ -300,10 +300,19 @@ final class SimProcess {
     routing.request(report).onSuccess(reply -> socket.post(() -> handler.accept(reply)));
   }
 
-  private void onView(@Nullable View previous, View next) {
-    log("adopts " + next + (slots.isOwnSide() ? " without the store" : ""));
-    routing.onView(next);
-    clients.onView(previous == null, slots.isStoreNew());
+  private final class ViewListener implements ViewCoordinator.Listener {
+    @Override
+    public void onView(@Nullable View previous, View next) {
+      log("adopts " + next + (slots.isOwnSide() ? " without the store" : ""));
+      routing.onView(next);
+      clients.onView(previous == null, slots.isStoreNew());
+    }
+
+    @Override
+    public void onOutdated() {
+      log("gives up its own view");
+      routing.onOwnDeath();
+    }
   }
 
   void onMemberEvent(PeerEvent event) {

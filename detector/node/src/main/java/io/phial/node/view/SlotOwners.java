@@ -36,6 +36,7 @@ public final class SlotOwners {
   private volatile @Nullable Reach reach;
   private volatile @Nullable Held held;
   private volatile int timesDeclaredDead;
+  private volatile boolean hasMissedViews;
   private volatile boolean isStoreNew;
   private volatile BooleanSupplier isRejoining = () -> false;
   private volatile int firstFormatLevel = FormatLevels.SUPPORTED.lowest();
@@ -78,6 +79,11 @@ public final class SlotOwners {
     return current != null && current.source() == Source.OUTDATED;
   }
 
+  /** True if this node was declared dead after its last stored view, even if it went on alone. */
+  boolean hasMissedViews() {
+    return hasMissedViews;
+  }
+
   /** How many times this node was declared dead. Used to discard replies to earlier requests. */
   public int timesDeclaredDead() {
     return timesDeclaredDead;
@@ -111,7 +117,8 @@ public final class SlotOwners {
     firstFormatLevel = level;
   }
 
-  public void adopt(View next) {
+  public synchronized void adopt(View next) {
+    hasMissedViews = false;
     held = new Held(next, Source.STORE);
   }
 
@@ -128,6 +135,7 @@ public final class SlotOwners {
     timesDeclaredDead++;
     Held current = held;
     if (current != null) {
+      hasMissedViews = true;
       held = new Held(current.view(), Source.OUTDATED);
     }
   }

@@ -69,6 +69,9 @@ public final class ViewCoordinator extends VerticleBase {
     /** A view took effect. */
     void onView(@Nullable View previous, View next);
 
+    /** The view no longer holds, so this node must drop its clients until the next one. */
+    default void onOutdated() {}
+
     /** Whether this node can use a stored view. If it cannot, the coordinator stops. */
     default boolean accepts(View stored) {
       return true;
@@ -171,6 +174,11 @@ public final class ViewCoordinator extends VerticleBase {
     long now = clock.getAsLong();
     gossip.get().ids(PeerState.DEAD).forEach(node -> deadNanos.put(node, now));
     deadNanos.values().removeIf(at -> now - at >= REJOIN_NANOS);
+    if (slotOwners.isOwnSide() && slotOwners.hasMissedViews() && gossip.get().rosterMajority()) {
+      // The others may not have heard of its return, so they need not declare it dead again.
+      slotOwners.outdate();
+      listener.onOutdated();
+    }
     if (isReadDue()) {
       read();
     } else {
@@ -259,7 +267,10 @@ public final class ViewCoordinator extends VerticleBase {
 
   /** Whether the local view stands in for the one that the majority is about to write. */
   private boolean isAheadOfStore(GossipLoop.Snapshot now) {
-    return slotOwners.isOwnSide() && now.rosterMajority() && hasEndedNode(stored, now);
+    return slotOwners.isOwnSide()
+        && !slotOwners.hasMissedViews()
+        && now.rosterMajority()
+        && hasEndedNode(stored, now);
   }
 
   /**
@@ -422,7 +433,7 @@ public final class ViewCoordinator extends VerticleBase {
   // which is about to be discarded. That cannot be so if all its nodes are in this view store.
   private boolean isNewsAgain(View view) {
     boolean since = outdated;
-    outdated = slotOwners.isOutdated();
+    outdated = slotOwners.hasMissedViews();
     if (!since || !outdated) {
       outdatedSinceNanos = clock.getAsLong();
     }

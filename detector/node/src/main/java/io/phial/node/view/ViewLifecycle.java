@@ -48,8 +48,9 @@ public final class ViewLifecycle {
    * read the view's format level.
    *
    * @param onView takes the previous view, null at first, and the new one
+   * @param onOutdated runs when this node must drop its clients until the next view
    */
-  public Future<Void> start(BiConsumer<@Nullable View, View> onView) {
+  public Future<Void> start(BiConsumer<@Nullable View, View> onView, Runnable onOutdated) {
     Promise<Void> inView = Promise.promise();
     ViewCoordinator.Listener listener =
         new ViewCoordinator.Listener() {
@@ -59,6 +60,11 @@ public final class ViewLifecycle {
             if (next.nodes().stream().anyMatch(node -> node.id().equals(slots.selfId()))) {
               inView.tryComplete();
             }
+          }
+
+          @Override
+          public void onOutdated() {
+            onOutdated.run();
           }
 
           @Override

@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ViewCoordinatorTest {
   private static final long SECOND = 1_000_000_000L;
@@ -643,6 +645,44 @@ class ViewCoordinatorTest {
     pass(viewCoordinator);
 
     assertThat(slots.isOutdated()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void shouldWaitForTheMajoritysViewAfterItHasGoneOnAloneSinceItsDeath(boolean isEmpty) {
+    SlotOwners slots = new SlotOwners("n1");
+    ViewCoordinator viewCoordinator =
+        new ViewCoordinator(slots, store, () -> gossip, (previous, next) -> {}, () -> nowNanos);
+    View old = ShardsFixture.view("n1", "n2", "n3");
+    PeerStatus self = member("n1", PeerState.ALIVE);
+    store.view = old;
+    gossip = sees(self, member("n2", PeerState.ALIVE), member("n3", PeerState.ALIVE));
+    pass(viewCoordinator);
+    slots.outdate();
+    store.view = isEmpty ? null : old;
+    store.memberIds = Set.of("n1");
+    gossip =
+        new GossipLoop.Snapshot(
+            List.of(self, member("n2", PeerState.UNREACHABLE), member("n3", PeerState.UNREACHABLE)),
+            false,
+            false,
+            1);
+    for (int i = 0; i < 10; i++) {
+      pass(viewCoordinator);
+    }
+
+    // The others have not heard of its return, so they do not declare it dead again.
+    PeerStatus third = member("n3", isEmpty ? PeerState.DEAD : PeerState.ALIVE);
+    gossip = sees(self, member("n2", PeerState.ALIVE), third);
+    for (int i = 0; i < 10; i++) {
+      pass(viewCoordinator);
+    }
+    assertThat(store.written).isEmpty();
+    assertThat(slots.isOutdated()).isTrue();
+
+    store.view = ShardsFixture.after(old, "n2");
+    pass(viewCoordinator);
+    assertThat(slots.isConfirmed()).isTrue();
   }
 
   @Test
