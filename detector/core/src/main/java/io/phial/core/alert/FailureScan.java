@@ -15,7 +15,9 @@ import io.phial.core.shard.ClientSnapshot;
 import io.phial.core.shard.Shard;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.PodIds;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +42,20 @@ public final class FailureScan {
 
   private static final int MEMBER_REASON_CHARS_MAX = 200;
 
+  /** About twenty times what it takes to count a client. */
+  private static final long COUNT_REUSE_NANOS_PER_CLIENT = 30_000;
+
+  private static final long COUNT_REUSE_NANOS_MIN = 300 * Nanos.MILLI;
+
+  /** No count of the groups' members is reused for longer. */
+  public static final long COUNT_REUSE_NANOS_MAX = 30 * Nanos.SECOND;
+
+  /** The next count begins with a survey, and may be ready only for a later one. */
+  private static final long RECOUNT_NANOS = 3 * Nanos.SECOND;
+
+  /** The doubts of an earlier pass, and until when a count may still be from that time. */
+  private record EarlierDoubts(Map<String, Integer> byGroup, long untilNanos) {}
+
   /** One pass over all rows. */
   private final class Pass {
     final FailureCounts failureCounts = new FailureCounts(countsSize);
@@ -56,7 +72,9 @@ public final class FailureScan {
 
   private final Shard shard;
   private final HealthEvaluator health;
+  private final int shards;
   private final int countsSize;
+  private final Deque<EarlierDoubts> earlierDoubts = new ArrayDeque<>();
   private Set<String> watched = Set.of();
   private Set<String> alertedGroups = Set.of();
   private Pass pass;
@@ -70,8 +88,19 @@ public final class FailureScan {
   public FailureScan(Shard shard, HealthEvaluator health, int shards) {
     this.shard = shard;
     this.health = health;
+    this.shards = shards;
     this.countsSize = Math.max(128, COUNTS_SIZE / shards);
     this.pass = new Pass(0);
+  }
+
+  /**
+   * Returns for how long a node with so many clients reuses its count of the groups' members. The
+   * duration of a count is no measure: after one stall, a few clients would not be counted again
+   * for half a minute.
+   */
+  public static long countReuseNanos(int clients) {
+    long nanos = Math.min(COUNT_REUSE_NANOS_MAX, COUNT_REUSE_NANOS_PER_CLIENT * clients);
+    return Math.max(COUNT_REUSE_NANOS_MIN, nanos);
   }
 
   /** Returns what the shard finds. If it {@link #isScanning} afterwards, call {@link #scanMore}. */
@@ -105,7 +134,15 @@ public final class FailureScan {
         explanations,
         members(interest, nowNanos),
         shard.blindness(nowNanos),
-        doubted);
+        doubts(nowNanos));
+  }
+
+  /** A doubted member that has failed since may still be live in its group's count. */
+  private Map<String, Integer> doubts(long nowNanos) {
+    earlierDoubts.removeIf(it -> nowNanos - it.untilNanos >= 0);
+    Map<String, Integer> most = new HashMap<>(doubted);
+    earlierDoubts.forEach(it -> it.byGroup.forEach((id, own) -> most.merge(id, own, Math::max)));
+    return most;
   }
 
   /** Returns whether a pass over the rows is unfinished. */
@@ -129,6 +166,10 @@ public final class FailureScan {
       restUntilNanos = nowNanos + restNanos;
       scanned = pass.failureCounts.counts();
       scannedMembers = pass.members;
+      if (!doubted.isEmpty() && !doubted.equals(pass.doubted)) {
+        long keepNanos = countReuseNanos(shards * shard.size()) + RECOUNT_NANOS;
+        earlierDoubts.add(new EarlierDoubts(doubted, nowNanos + keepNanos));
+      }
       doubted = pass.doubted;
       hasScanned = true;
     }

@@ -67,6 +67,8 @@ class FromBeatToChatTest {
   private final Map<String, HealthSurvey.Managed> managed = new HashMap<>();
   private List<AlertTable.Condition> machines = List.of();
   private List<PeerStatus> nodes = List.of();
+  private final Map<String, Integer> lastCounts = new HashMap<>();
+  private boolean isCountASecondOld;
   private boolean isChatAway;
   private boolean canTell;
   private long nowNanos;
@@ -143,7 +145,8 @@ class FromBeatToChatTest {
     List<HealthSurvey.Group> groups = new ArrayList<>();
     minimums.forEach(
         (id, min) -> {
-          int live = liveMembers(id);
+          int live = isCountASecondOld ? lastCounts.getOrDefault(id, 0) : liveMembers(id);
+          lastCounts.put(id, liveMembers(id));
           if (live >= min) {
             wereMet.add(id);
           }
@@ -264,8 +267,10 @@ class FromBeatToChatTest {
     assertThat(news()).containsExactly("OPENED client:a");
   }
 
-  @Test
-  void shouldNotCloseTheAlertOfAGroupThatOwesItsMinimumToADoubtedMember() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldNotCloseTheAlertOfAGroupThatOwesItsMinimumToADoubtedMember(boolean isCountOld) {
+    isCountASecondOld = isCountOld;
     minimums.put("shop/web", 2);
     start("shop/web/a", "shop/web/b");
     pass(30);

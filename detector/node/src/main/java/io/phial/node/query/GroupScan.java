@@ -1,6 +1,6 @@
 package io.phial.node.query;
 
-import io.phial.common.Nanos;
+import io.phial.core.alert.FailureScan;
 import io.phial.node.api.GroupsResponse;
 import io.vertx.core.Future;
 import java.util.concurrent.TimeUnit;
@@ -11,15 +11,6 @@ import org.jspecify.annotations.Nullable;
  * their number, unless slots move. Nothing runs between requests. Thread-safe.
  */
 final class GroupScan {
-  /**
-   * About twenty times what it takes to scan a client. The duration of a scan is no measure: after
-   * one stall, a few clients would not be counted again for half a minute.
-   */
-  private static final long REUSE_NANOS_PER_CLIENT = 30_000;
-
-  private static final long REUSE_NANOS_MIN = 300 * Nanos.MILLI;
-  private static final long REUSE_NANOS_MAX = 30 * Nanos.SECOND;
-
   /** After this wait, the previous result stands in for a running scan. */
   private static final long WAIT_MILLIS = 100;
 
@@ -59,15 +50,14 @@ final class GroupScan {
     }
     // A shard that hangs must not keep an old count looking current.
     Future<Result> result =
-        scan.isComplete() || last == null || overdueNanos > REUSE_NANOS_MAX
+        scan.isComplete() || last == null || overdueNanos > FailureScan.COUNT_REUSE_NANOS_MAX
             ? scan
             : scan.timeout(WAIT_MILLIS, TimeUnit.MILLISECONDS).otherwise(last);
     return result.map(found -> found.as(query));
   }
 
   private synchronized Result keep(Result result, int clients) {
-    long reuseNanos = Math.min(REUSE_NANOS_MAX, REUSE_NANOS_PER_CLIENT * clients);
-    validUntilNanos = System.nanoTime() + Math.max(REUSE_NANOS_MIN, reuseNanos);
+    validUntilNanos = System.nanoTime() + FailureScan.countReuseNanos(clients);
     last = result;
     return result;
   }
