@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *     groups with one that fails in place
  * @param blindness why verdicts are overdue, by cause
  * @param doubted by group that may have an alert, how many live members are SUSPECT or UNKNOWN, or
- *     have failed their last check, now or when the group may have been counted
+ *     have failed their last check. A doubt lasts until the group has been counted again
  */
 public record ScanResult(
     List<FailureCounts.Count> failing,

@@ -619,7 +619,8 @@ final class ClientJudge {
       return new Onset(window.failingSinceNanos() - window.gapNanos(), window.failingSinceNanos());
     } else if (probe != null && probe.isBlind()) {
       // A check stands for one interval from its call, however late its result has come.
-      long dueNanos = clients.lastArrivalNanos(row) - probe.callNanos + clients.intervalNanos(row);
+      long dueNanos =
+          clients.lastArrivalNanos(row) - probe.callDurationNanos + clients.intervalNanos(row);
       return new Onset(
           to == Verdict.UNKNOWN ? Nanos.earlier(nowNanos, dueNanos) : probe.blindSinceNanos,
           nowNanos);

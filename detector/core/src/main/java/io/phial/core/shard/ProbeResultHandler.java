@@ -104,7 +104,7 @@ public final class ProbeResultHandler {
       long gapNanos = gapNanos(row, beganNanos);
       ProbeState probe = Objects.requireNonNull(clients.probe(row));
       probe.gapNanos = gapNanos;
-      probe.callNanos = Math.max(0, nowNanos - beganNanos);
+      probe.callDurationNanos = Math.max(0, nowNanos - beganNanos);
       judge.checks().add(row, result.cause(), beganNanos, gapNanos);
       judge.clearSilenceState(row);
       if (result.outcome() == ProbeResult.Outcome.PASSED) {

@@ -11,8 +11,8 @@ final class ProbeState {
   /** For how long calls were missing before its last result. */
   long gapNanos;
 
-  /** How long before its last result that call began. */
-  long callNanos;
+  /** The time from the start of its last call to the result. */
+  long callDurationNanos;
 
   boolean isBlind() {
     return !trouble.isEmpty();

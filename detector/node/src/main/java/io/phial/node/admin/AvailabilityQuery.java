@@ -171,8 +171,8 @@ public final class AvailabilityQuery {
     return of(clients, isGroup ? subject : "", 0, fromMillis, nowMillis, 0)
         .compose(
             answer -> {
-              // An earlier measurement may have dated the alert from the very row that, now that
-              // both sides of a partition are known, ends the downtime.
+              // A downtime may end at the alert's start: during a partition, a node can date the
+              // alert from a row that later turns out to be the recovery.
               List<Downtime> own =
                   answer.availability.downtimes().stream()
                       .filter(one -> one.toMillis() >= foundMillis - AlertTable.CLOCK_NOISE_MILLIS)

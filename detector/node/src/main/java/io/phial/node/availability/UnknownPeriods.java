@@ -53,7 +53,7 @@ public final class UnknownPeriods {
   /** The length of all gaps before the one that starts at a time, and that gap. */
   private final TreeMap<Long, Map.Entry<Long, Gap>> byStart = new TreeMap<>();
 
-  private final NavigableMap<Long, Boolean> isBrokerAway = new TreeMap<>();
+  private final NavigableMap<Long, Boolean> brokerAwayFrom = new TreeMap<>();
 
   /** Finds the gaps between two times. Rows from before {@code keptMillis} may be missing. */
   public UnknownPeriods(List<Row> rows, long fromMillis, long toMillis, long keptMillis) {
@@ -71,7 +71,7 @@ public final class UnknownPeriods {
           nodes.values().stream()
               .anyMatch(it -> it.containsKey(Claim.NO_BROKER) && !it.containsKey(Claim.OUT));
       if (isAway != isBrokerAway(atMillis)) {
-        isBrokerAway.put(atMillis, isAway);
+        brokerAwayFrom.put(atMillis, isAway);
       }
     }
     add(atMillis, toMillis, Cause.DOWN);
@@ -151,13 +151,13 @@ public final class UnknownPeriods {
     return List.copyOf(gaps);
   }
 
-  /** Returns the times at which the MQTT broker went away or came back. That is no gap. */
+  /** Returns the times at which the MQTT broker went away or came back. */
   Set<Long> brokerChanges() {
-    return isBrokerAway.keySet();
+    return brokerAwayFrom.keySet();
   }
 
   boolean isBrokerAway(long millis) {
-    var last = isBrokerAway.floorEntry(millis);
+    var last = brokerAwayFrom.floorEntry(millis);
     return last != null && last.getValue();
   }
 

@@ -87,8 +87,8 @@ public final class SqliteDisk implements Disk, ServiceTimingStore {
   }
 
   /**
-   * Returns a promise that completes, on the writer's thread, once so much more has been written
-   * that pruning should not wait for its timer. Only the latest one does.
+   * Returns a promise that {@link #write} completes once so much has been written that pruning
+   * should not wait for its timer. The next call replaces the promise.
    */
   public Promise<Void> nextPruning(HistoryPruner pruner) {
     Promise<Void> due = Promise.promise();

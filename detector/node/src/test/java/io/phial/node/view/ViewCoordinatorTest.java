@@ -597,9 +597,7 @@ class ViewCoordinatorTest {
     assertThat(store.view.epoch()).isEqualTo(18);
   }
 
-  @Test
-  void shouldGoOnAloneEachTimeThatItIsCutOffAfterItsDeath() {
-    SlotOwners slots = new SlotOwners("n2");
+  private ViewCoordinator cutOffFromN1(SlotOwners slots) {
     ViewCoordinator viewCoordinator =
         new ViewCoordinator(slots, store, () -> gossip, (previous, next) -> {}, () -> nowNanos);
     store.view = ShardsFixture.view("n1", "n2");
@@ -612,6 +610,13 @@ class ViewCoordinatorTest {
             false,
             false,
             1);
+    return viewCoordinator;
+  }
+
+  @Test
+  void shouldGoOnAloneEachTimeThatItIsCutOffAfterItsDeath() {
+    SlotOwners slots = new SlotOwners("n2");
+    ViewCoordinator viewCoordinator = cutOffFromN1(slots);
     for (int death = 0; death < 2; death++) {
       slots.outdate();
       for (int i = 0; i < 10; i++) {
@@ -625,18 +630,7 @@ class ViewCoordinatorTest {
   @Test
   void shouldNotGoOnAloneAgainWhenTheEndOfThePartitionBringsNewsOfItsDeath() {
     SlotOwners slots = new SlotOwners("n2");
-    ViewCoordinator viewCoordinator =
-        new ViewCoordinator(slots, store, () -> gossip, (previous, next) -> {}, () -> nowNanos);
-    store.view = ShardsFixture.view("n1", "n2");
-    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
-    pass(viewCoordinator);
-    store.away = true;
-    gossip =
-        new GossipLoop.Snapshot(
-            List.of(member("n1", PeerState.UNREACHABLE), member("n2", PeerState.ALIVE)),
-            false,
-            false,
-            1);
+    ViewCoordinator viewCoordinator = cutOffFromN1(slots);
     for (int i = 0; i < 10; i++) {
       pass(viewCoordinator);
     }
