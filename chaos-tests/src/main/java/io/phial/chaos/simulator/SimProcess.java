@@ -313,6 +313,11 @@ final class SimProcess {
       log("gives up its own view");
       routing.onOwnDeath();
     }
+
+    @Override
+    public Set<String> nodesWithOlderView() {
+      return routing.nodesWithOlderView();
+    }
   }
 
   void onMemberEvent(PeerEvent event) {

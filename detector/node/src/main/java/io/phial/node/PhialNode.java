@@ -346,7 +346,8 @@ public final class PhialNode implements NodeHandle {
     gossip.join(
         now -> replication.replicatedStore.nodes().withMajority(now, cluster.store().memberIds()),
         cluster.store()::memberIds);
-    return view.start(wiring::onView, wiring.routing()::onOwnDeath);
+    return view.start(
+        wiring::onView, wiring.routing()::onOwnDeath, wiring.routing()::nodesWithOlderView);
   }
 
   /** Returns the client ports. Valid after the start. */

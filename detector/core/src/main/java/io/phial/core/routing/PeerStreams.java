@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The streams of one node to the others. Opens them on demand, and relays. Not thread-safe. */
@@ -135,6 +136,14 @@ final class PeerStreams implements PeerStream.Host {
   /** Whether other nodes have had a newer view for so long that this node's is of no use. */
   boolean isViewOutdated(long nowNanos) {
     return isBehind && nowNanos - behindSinceNanos > 2 * CUT_OFF_NANOS;
+  }
+
+  /** Returns the nodes whose last batch came under a view, but an older one than this. */
+  Set<String> behind(long epoch) {
+    return streams.entrySet().stream()
+        .filter(it -> it.getValue().peerEpoch() != 0 && it.getValue().peerEpoch() < epoch)
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toSet());
   }
 
   long lagNanos(long nowNanos) {

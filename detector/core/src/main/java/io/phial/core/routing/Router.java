@@ -328,6 +328,11 @@ public final class Router {
     return streams.isViewOutdated(nowNanos);
   }
 
+  /** Returns the other nodes whose last message came under an older view than this node's. */
+  public Set<String> nodesWithOlderView() {
+    return streams.behind(view == null ? 0 : view.epoch());
+  }
+
   /** Returns whether {@link #refusal} refuses any slot. */
   public boolean isRefusing(long nowNanos) {
     return view == null

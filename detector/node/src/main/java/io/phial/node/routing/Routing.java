@@ -43,6 +43,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -211,6 +212,13 @@ public final class Routing implements ReportSink {
     return isDone.getAsBoolean() || loop.nowNanos() - endNanos >= 0
         ? Future.succeededFuture()
         : loop.timer(20).compose(waited -> when(isDone, endNanos));
+  }
+
+  /** See {@link Router#nodesWithOlderView}. */
+  public Set<String> nodesWithOlderView() {
+    synchronized (lock) {
+      return router.nodesWithOlderView();
+    }
   }
 
   private int requestsWaiting() {

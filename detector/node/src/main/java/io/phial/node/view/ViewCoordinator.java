@@ -58,6 +58,12 @@ public final class ViewCoordinator extends VerticleBase {
   /** How long a node that was declared dead may need to join the view store again. */
   private static final long REJOIN_NANOS = 10_000_000_000L;
 
+  /**
+   * How long a node outside the view store may have an older view and keep its slots. Until then,
+   * its own view store may still arrive at the same view.
+   */
+  private static final long BEHIND_NANOS = REJOIN_NANOS + STAND_IN_NANOS;
+
   /** Number of batches in which a leaving node hands over its slots. */
   private static final int DRAIN_STEPS = 4;
 
@@ -71,6 +77,11 @@ public final class ViewCoordinator extends VerticleBase {
 
     /** The view no longer holds, so this node must drop its clients until the next one. */
     default void onOutdated() {}
+
+    /** Returns the other nodes whose last message came under an older view than this node's. */
+    default Set<String> nodesWithOlderView() {
+      return Set.of();
+    }
 
     /** Whether this node can use a stored view. If it cannot, the coordinator stops. */
     default boolean accepts(View stored) {
@@ -86,6 +97,9 @@ public final class ViewCoordinator extends VerticleBase {
 
   /** When each node was last seen DEAD, if that was lately. */
   private final Map<String, Long> deadNanos = new HashMap<>();
+
+  /** Since when each node has had an older view than this one. */
+  private final Map<String, Long> behindSinceNanos = new HashMap<>();
 
   /** The nodes that have begun to hand over their slots. */
   private final Set<String> leaving = new HashSet<>();
@@ -174,6 +188,9 @@ public final class ViewCoordinator extends VerticleBase {
     long now = clock.getAsLong();
     gossip.get().ids(PeerState.DEAD).forEach(node -> deadNanos.put(node, now));
     deadNanos.values().removeIf(at -> now - at >= REJOIN_NANOS);
+    Set<String> behind = listener.nodesWithOlderView();
+    behindSinceNanos.keySet().retainAll(behind);
+    behind.forEach(node -> behindSinceNanos.putIfAbsent(node, now));
     if (slotOwners.isOwnSide() && slotOwners.hasMissedViews() && gossip.get().rosterMajority()) {
       // The others may not have heard of its return, so they need not declare it dead again.
       slotOwners.outdate();
@@ -540,10 +557,15 @@ public final class ViewCoordinator extends VerticleBase {
   }
 
   /**
-   * A node cannot load slots until it is back in the view store. Nobody would judge them till then.
+   * Whether a node lacks the view, and cannot read it until it is back in the view store. Nobody
+   * would judge its slots till then.
    */
   private boolean isRejoining(String node) {
-    Set<String> inStore = deadNanos.containsKey(node) ? store.memberIds() : Set.of();
+    Long sinceNanos = behindSinceNanos.get(node);
+    boolean lacksView =
+        deadNanos.containsKey(node)
+            || (sinceNanos != null && clock.getAsLong() - sinceNanos >= BEHIND_NANOS);
+    Set<String> inStore = lacksView ? store.memberIds() : Set.of();
     return !inStore.isEmpty() && !inStore.contains(node);
   }
 

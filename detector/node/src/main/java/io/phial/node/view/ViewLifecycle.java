@@ -9,7 +9,9 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Starts and stops the view coordinator. Thread-safe; calls before the start do nothing. */
@@ -49,8 +51,12 @@ public final class ViewLifecycle {
    *
    * @param onView takes the previous view, null at first, and the new one
    * @param onOutdated runs when this node must drop its clients until the next view
+   * @param nodesWithOlderView as {@link ViewCoordinator.Listener#nodesWithOlderView}
    */
-  public Future<Void> start(BiConsumer<@Nullable View, View> onView, Runnable onOutdated) {
+  public Future<Void> start(
+      BiConsumer<@Nullable View, View> onView,
+      Runnable onOutdated,
+      Supplier<Set<String>> nodesWithOlderView) {
     Promise<Void> inView = Promise.promise();
     ViewCoordinator.Listener listener =
         new ViewCoordinator.Listener() {
@@ -65,6 +71,11 @@ public final class ViewLifecycle {
           @Override
           public void onOutdated() {
             onOutdated.run();
+          }
+
+          @Override
+          public Set<String> nodesWithOlderView() {
+            return nodesWithOlderView.get();
           }
 
           @Override

@@ -17,6 +17,7 @@ import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -119,6 +120,38 @@ class ViewCoordinatorTest {
     store.memberIds = Set.of("n1", "n2");
     pass(viewCoordinator);
     assertThat(nodes()).containsExactly("n1", "n2");
+  }
+
+  @Test
+  void shouldTakeTheSlotsOfANodeThatCannotReadTheView() {
+    store.view = ShardsFixture.view("n1", "n2", "n3", "n4");
+    store.memberIds = Set.of("n3", "n4");
+    gossip =
+        sees(
+            member("n1", PeerState.ALIVE),
+            member("n2", PeerState.ALIVE),
+            member("n3", PeerState.ALIVE),
+            member("n4", PeerState.ALIVE));
+    var listener =
+        new ViewCoordinator.Listener() {
+          @Override
+          public void onView(@Nullable View previous, View next) {}
+
+          @Override
+          public Set<String> nodesWithOlderView() {
+            return Set.of("n1", "n4");
+          }
+        };
+    var viewCoordinator =
+        new ViewCoordinator(new SlotOwners("n3"), store, () -> gossip, listener, () -> nowNanos);
+    IntStream.range(0, 15).forEach(second -> pass(viewCoordinator));
+    assertThat(store.written).as("its own view store may yet get the same view").isEmpty();
+    IntStream.range(0, 15).forEach(second -> pass(viewCoordinator));
+    assertThat(nodes()).containsExactly("n2", "n3", "n4");
+
+    store.memberIds = Set.of("n1", "n2", "n3", "n4");
+    IntStream.range(0, 15).forEach(second -> pass(viewCoordinator));
+    assertThat(nodes()).containsExactly("n1", "n2", "n3", "n4");
   }
 
   @Test
