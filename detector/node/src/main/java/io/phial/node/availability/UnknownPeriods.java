@@ -102,6 +102,10 @@ public final class UnknownPeriods {
       return Claim.RUNNING;
     } else if (!state.equals(UptimeRecorder.BLIND)) {
       return state.equals(UptimeRecorder.LOST) ? Claim.LOST : null;
+    } else if (UptimeRecorder.STARTING.equals(
+        RowJsonParser.read(row, it -> it.getString("reason")))) {
+      // The other nodes may have given it slots already.
+      return Claim.CATCHING_UP;
     }
     return switch (String.valueOf(RowJsonParser.<String>read(row, it -> it.getString("cause")))) {
       case "STALL", "IMPAIRED", "PARTITION" -> Claim.OUT;

@@ -47,6 +47,9 @@ public final class UptimeRecorder {
   static final String LOST = "lost";
   static final Set<String> PROOFS = Set.of(STARTED, RUNNING, STOPPED, CRASHED);
 
+  /** The reason of the blind time before a node has loaded its first slots. */
+  static final String STARTING = "this node was starting";
+
   private static final long TICK_MILLIS = 1_000;
 
   /** Shards report once a second, so shorter blind times and shorter pauses in one are noise. */
@@ -313,8 +316,7 @@ public final class UptimeRecorder {
 
   private static JsonObject details(BlindCause cause, long fromMillis, long startMillis) {
     boolean isStart = cause == BlindCause.IMPAIRED && fromMillis < startMillis;
-    return details(fromMillis, isStart ? "this node was starting" : cause.text())
-        .put("cause", cause.name());
+    return details(fromMillis, isStart ? STARTING : cause.text()).put("cause", cause.name());
   }
 
   private static JsonObject details(long sinceMillis, String reason) {

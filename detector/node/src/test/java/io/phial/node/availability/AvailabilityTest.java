@@ -399,4 +399,18 @@ class AvailabilityTest {
             row("n2", "TAKEOVER", 30, 50));
     assertThat(times.gaps()).containsExactly(new Gap(30, 50, Cause.BLIND));
   }
+
+  @Test
+  void shouldLetNobodyStandInForANodeThatTakesClientsOverWhileItStarts() {
+    String details =
+        JsonObject.of("since", 10, "cause", "IMPAIRED", "reason", UptimeRecorder.STARTING).encode();
+    var starting = new Row.Text(UptimeRecorder.KIND, "n2", "blind", details);
+    var times =
+        unknown(
+            0,
+            row("n1", "running", 0, 100),
+            new Row(1, 1, 0, 0, 0, 60, "n2", starting),
+            row("n2", "TAKEOVER", 30, 50));
+    assertThat(times.gaps()).containsExactly(new Gap(30, 50, Cause.BLIND));
+  }
 }
