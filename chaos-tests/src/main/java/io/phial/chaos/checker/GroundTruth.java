@@ -58,7 +58,14 @@ final class GroundTruth {
         long dueMillis = Math.min(untilMillis, fromMillis + act.step().silenceMillis());
         truth.set(act.endMillis(), dueMillis, State.UP);
         // An announced silence begins at some time before its acknowledgement.
-        long lateMillis = act.action() == Action.QUIET ? act.dueMillis() : dueMillis;
+        // No node can tell for how long a failure was on its way over a link that loses packets.
+        boolean isUndated =
+            act.action() == Action.QUIET
+                || (act.action() == Action.FAILURE
+                    && act.isAcknowledged()
+                    && history.outages(fromMillis, act.endMillis()).stream()
+                        .anyMatch(it -> it.is(NodeFault.Kind.LOSS) && it.fault().hits(act.node())));
+        long lateMillis = isUndated ? act.dueMillis() : dueMillis;
         List<Event> before = events.stream().filter(e -> e.atMillis() < untilMillis).toList();
         Event last = before.isEmpty() ? null : before.get(before.size() - 1);
         if (last != null && last.is("DEAD") && last.atMillis() >= dueMillis) {
