@@ -604,6 +604,7 @@ public final class Checker {
                 AllowedLosses.hidesOnlyCopy(history, act.endMillis(), event.atMillis())
                     .or(() -> partitionBeforeCopy(act, event))
                     .or(() -> unmergedPartition(act, event))
+                    .or(() -> storeAwayBeforeMerge(act, event))
                     .filter(it -> event.is(DEAD) && event.isPartial() && mustHold(act)));
   }
 
@@ -613,6 +614,22 @@ public final class Checker {
     return AllowedLosses.hidesOnlyCopy(
             history, report.endMillis(), event.atMillis(), NodeFault.Kind.PARTITION::equals)
         .filter(it -> effects.stream().anyMatch(it::cutsOffJudgeOf) && !it.cutsOffJudgeOf(event));
+  }
+
+  /** Returns the absence of Hazelcast that began before a lone node had passed a report on. */
+  private Optional<Outage> storeAwayBeforeMerge(Act report, Event event) {
+    boolean wasConfirmedAlone =
+        !between(report.beginMillis(), report.endMillis() + 1, Event::isPartial).isEmpty();
+    return history.outages(event.atMillis(), event.atMillis()).stream()
+        .filter(it -> it.is(NodeFault.Kind.STORE_AWAY) && wasConfirmedAlone)
+        .filter(
+            it ->
+                history.outages(report.endMillis(), report.endMillis()).stream()
+                    .anyMatch(
+                        earlier ->
+                            earlier.endMillis() >= it.beginMillis()
+                                && event.isBy(earlier.fault().node())))
+        .findFirst();
   }
 
   /** Returns the healed partition whose other side took a report before the two had merged. */

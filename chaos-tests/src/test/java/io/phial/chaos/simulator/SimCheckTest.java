@@ -81,6 +81,8 @@ class SimCheckTest {
         "--seed 431811", // a job's success while both disks with its DEAD are away
         "--seed 505694", // a failed run that only an outdated alert of a minority has
         "--seed 502488", // a node starts with its clock ahead while another is cut off
+        "--seed 523017", // a node is back in reach, but Hazelcast stays split
+        "--seed 523437", // nodes return while Hazelcast is away
         "--seed 93", // a DEAD device that returns while the broker is away
         "--seeds 5 --nodes 1 --clients steady --faults pauses",
         "--seeds 5 --nodes 2 --overlap 3 --clients steady --faults freeze"

@@ -101,7 +101,7 @@ public final class EventService {
     startMillis = replicatedStore.epochMillis();
     journal = new EventJournal(capacity);
     replicatedStore.listen(this::onRows);
-    slots.rejoinsWhile(replicatedStore::isRejoining);
+    slots.followMerges(replicatedStore::isRejoining, replicatedStore::unmergedNodes);
   }
 
   /** Returns the latest events of the cluster. */

@@ -3,6 +3,7 @@ package io.phial.node.replication;
 import static io.phial.common.Nanos.SECOND;
 
 import io.phial.node.eventloop.Loop;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,7 +28,7 @@ final class PartitionRecovery {
     /** When the node came back; 0 while it is away. */
     long clock;
 
-    int ticksLeft = TICKS_MAX;
+    volatile int ticksWaited;
   }
 
   private final String selfId;
@@ -60,7 +61,8 @@ final class PartitionRecovery {
       PeerRecovery recovery = apart.get(id);
       if (recovery != null) {
         recovery.clock = recovery.clock == 0 ? clock : recovery.clock;
-        if (completeClock.applyAsLong(id) > recovery.clock || --recovery.ticksLeft == 0) {
+        recovery.ticksWaited = Math.min(TICKS_MAX, recovery.ticksWaited + 1);
+        if (completeClock.applyAsLong(id) > recovery.clock) {
           apart.remove(id);
         }
       }
@@ -76,7 +78,17 @@ final class PartitionRecovery {
   boolean isAnyOpen() {
     return hasStalled()
         ? !peers.ids().isEmpty()
-        : !apart.isEmpty() && peers.ids().stream().anyMatch(apart::containsKey);
+        : !apart.isEmpty() && peers.ids().stream().anyMatch(this::isAwaited);
+  }
+
+  private boolean isAwaited(String id) {
+    PeerRecovery recovery = apart.get(id);
+    return recovery != null && recovery.ticksWaited < TICKS_MAX;
+  }
+
+  /** Returns the nodes whose rows are missing, even if the wait for them is over. Thread-safe. */
+  Set<String> unmerged() {
+    return Collections.unmodifiableSet(apart.keySet());
   }
 
   /**

@@ -664,6 +664,11 @@ public final class ReplicatedStore {
     return recovery.isAnyOpen();
   }
 
+  /** Returns the nodes that are or were out of reach, until what they did meanwhile has arrived. */
+  public Set<String> unmergedNodes() {
+    return recovery.unmerged();
+  }
+
   /** As {@link #isRejoining}, or this node has just started and may lack the states of others. */
   public boolean mayLackStates() {
     return refillTicks > 0 || isRejoining();

@@ -8,6 +8,7 @@ import io.phial.membership.wire.NodeInfo;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +40,7 @@ public final class SlotOwners {
   private volatile boolean hasMissedViews;
   private volatile boolean isStoreNew;
   private volatile BooleanSupplier isRejoining = () -> false;
+  private volatile Supplier<Set<String>> unmergedNodes = Set::of;
   private volatile int firstFormatLevel = FormatLevels.SUPPORTED.lowest();
 
   public SlotOwners(String selfId) {
@@ -57,9 +59,15 @@ public final class SlotOwners {
     return current != null && current.source() == Source.STORE;
   }
 
-  /** Sets what tells whether states from the other side of a healed partition are still missing. */
-  public void rejoinsWhile(BooleanSupplier condition) {
-    isRejoining = condition;
+  /**
+   * Sets what tells whether states from the other side of a healed partition are still missing.
+   *
+   * @param isRejoining whether this node still waits for some
+   * @param unmergedNodes whose states it lacks, even after that wait
+   */
+  public void followMerges(BooleanSupplier isRejoining, Supplier<Set<String>> unmergedNodes) {
+    this.isRejoining = isRejoining;
+    this.unmergedNodes = unmergedNodes;
   }
 
   /** True if the view is confirmed, and no node that was away may know more about the clients. */
@@ -158,13 +166,18 @@ public final class SlotOwners {
   /**
    * Returns whether another node may know better what became of a client. A verdict is final only
    * if no larger side exists, no other node judges the client, and every node of the view is in
-   * reach. A partial one is still published, because this may be the only node that can judge.
+   * reach and has passed on what it did while it was not. A partial one is still published, because
+   * this may be the only node that can judge.
    *
    * @param mayBePartitioned this node has not heard the client since it lost another node
    */
   public boolean isPartial(GossipLoop.Snapshot now, boolean mayBePartitioned) {
     View current = view();
-    boolean isWhole = current == null || (isSettled() && reachesAll(now, current));
+    boolean isWhole =
+        current == null
+            || (isSettled()
+                && reachesAll(now, current)
+                && unmergedNodes.get().stream().noneMatch(current::contains));
     return mayBePartitioned || !now.majority() || now.shutOut() || !isWhole;
   }
 

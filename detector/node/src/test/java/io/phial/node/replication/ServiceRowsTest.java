@@ -147,4 +147,20 @@ final class ServiceRowsTest {
     stores.pass(7_000);
     assertThat(List.of(n1, n2)).noneMatch(node -> node.replicatedStore.isRejoining());
   }
+
+  @Test
+  void shouldKnowWhoseRowsItLacksAfterItHasStoppedWaiting() {
+    stores.pass(5_000);
+    n2.isCutOff = true;
+    n2.isOnBus = false;
+    stores.pass(5_000);
+    n2.isCutOff = false;
+    stores.pass(60_000);
+    assertThat(n1.replicatedStore.isRejoining()).isFalse();
+    assertThat(n1.replicatedStore.unmergedNodes()).containsExactly("n2");
+
+    n2.isOnBus = true;
+    stores.pass(7_000);
+    assertThat(n1.replicatedStore.unmergedNodes()).isEmpty();
+  }
 }
