@@ -78,7 +78,7 @@ public final class ViewCoordinator extends VerticleBase {
     /** The view no longer holds, so this node must drop its clients until the next one. */
     default void onOutdated() {}
 
-    /** Returns the other nodes whose last message came under an older view than this node's. */
+    /** Returns the other nodes whose last message came under an older view, or under none. */
     default Set<String> nodesWithOlderView() {
       return Set.of();
     }
@@ -115,6 +115,9 @@ public final class ViewCoordinator extends VerticleBase {
 
   private boolean waiting;
   private long storedEpoch;
+
+  /** Since when this node has waited for a view in an empty view store, with a majority. */
+  private long emptySinceNanos;
 
   /** The view store's members at the last read. A merge can change the view but not its epoch. */
   private Set<String> storeMembers = Set.of();
@@ -195,6 +198,9 @@ public final class ViewCoordinator extends VerticleBase {
       // The others may not have heard of its return, so they need not declare it dead again.
       slotOwners.outdate();
       listener.onOutdated();
+    }
+    if (!isStoreEmpty() || !gossip.get().rosterMajority() || slotOwners.isConfirmed()) {
+      emptySinceNanos = now;
     }
     if (isReadDue()) {
       read();
@@ -470,7 +476,7 @@ public final class ViewCoordinator extends VerticleBase {
       return;
     }
     boolean isUnconfirmed = slotOwners.view() != null && !slotOwners.isConfirmed();
-    if ((isUnconfirmed && !isAheadOfStore(now)) || isStranger(now.members())) {
+    if ((isUnconfirmed && !isAheadOfStore(now) && !isViewLost(now)) || isStranger(now.members())) {
       return;
     }
     int rank = rank(now.members());
@@ -497,6 +503,17 @@ public final class ViewCoordinator extends VerticleBase {
       return;
     }
     write(Placement.compute(wanted, current).withFormatLevel(slotOwners.formatLevel()));
+  }
+
+  /** True if the view store is empty, and no node with a view is about to merge with it. */
+  private boolean isViewLost(GossipLoop.Snapshot now) {
+    return isStoreEmpty()
+        && (store.memberIds().containsAll(living(now))
+            || clock.getAsLong() - emptySinceNanos >= OUTDATED_NANOS);
+  }
+
+  private boolean isStoreEmpty() {
+    return storedEpoch == 0 && store.isUsable();
   }
 
   /**

@@ -21,6 +21,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ViewCoordinatorTest {
@@ -186,6 +187,31 @@ class ViewCoordinatorTest {
     store.memberIds = Set.of("n1", "n2");
     pass(viewCoordinator);
     assertThat(slots.isConfirmed()).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"n1 n2, 1", "n1, 31"})
+  void shouldWriteAViewAfterItsDeathWhenNoneIsLeftToWaitFor(String inStore, int seconds) {
+    SlotOwners slots = new SlotOwners("n1");
+    ViewCoordinator viewCoordinator =
+        new ViewCoordinator(slots, store, () -> gossip, (previous, next) -> {}, () -> nowNanos);
+    store.view = ShardsFixture.view("n1", "n2", "n3");
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
+    pass(viewCoordinator);
+    slots.outdate();
+    store.view = null;
+    store.memberIds = Set.of(inStore.split(" ", -1));
+    gossip =
+        sees(
+            member("n1", PeerState.ALIVE),
+            member("n2", PeerState.ALIVE),
+            member("n3", PeerState.DEAD));
+    for (int second = 0; second < seconds; second++) {
+      assertThat(slots.isConfirmed()).as("after %s s", second).isFalse();
+      pass(viewCoordinator);
+    }
+    assertThat(slots.isConfirmed()).isTrue();
+    assertThat(nodes()).containsExactly("n1", "n2");
   }
 
   @Test
