@@ -201,7 +201,7 @@ public final class PhialNode implements NodeHandle {
         .compose(joined -> wiring.routing().whenLoaded())
         .onSuccess(
             joined -> {
-              wiring.queries().onStarted();
+              wiring.queries().onStarted(wiring.routing()::lacksView);
               wiring.alerts().start();
               wiring.startProbes();
               watchSettings();

@@ -108,7 +108,7 @@ final class PeerStream {
   private long offsetAtNanos;
   private boolean isPeerActive;
   private long peerWatermarkNanos;
-  private long peerEpoch;
+  private long peerEpoch = -1;
 
   PeerStream(
       String selfId, String peer, long incarnation, int queueBytesMax, Host host, long nowNanos) {
@@ -400,6 +400,7 @@ final class PeerStream {
     return lastNumber == unsent.size() + unacknowledged.size();
   }
 
+  /** Returns the epoch of the last batch: 0 if its sender had no view, and -1 before the first. */
   long peerEpoch() {
     return peerEpoch;
   }

@@ -328,9 +328,14 @@ public final class Router {
     return streams.isViewOutdated(nowNanos);
   }
 
-  /** Returns the other nodes whose last message came under an older view than this node's. */
+  /** Returns the other nodes whose last message came under an older view, or under none. */
   public Set<String> nodesWithOlderView() {
     return streams.behind(view == null ? 0 : view.epoch());
+  }
+
+  /** Returns whether {@link #refusal} refuses all slots. */
+  public boolean lacksView(long nowNanos) {
+    return view == null || streams.isViewOutdated(nowNanos);
   }
 
   /** Returns whether {@link #refusal} refuses any slot. */

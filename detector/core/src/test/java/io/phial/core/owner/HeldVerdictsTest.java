@@ -86,6 +86,19 @@ class HeldVerdictsTest {
   }
 
   @Test
+  void shouldKnowWhichNodesHaveAnOlderViewOrNone() {
+    f.pass(2_000);
+    assertThat(f.n3.router.nodesWithOlderView()).isEmpty();
+    f.n2.router.onOwnDeath(f.now);
+    f.pass(2_000);
+    assertThat(f.n3.router.nodesWithOlderView()).containsExactly("n2");
+    f.adopt(f.view.withEpoch(f.view.epoch() + 1), f.n1);
+    f.pass(6_000);
+    assertThat(f.n3.router.nodesWithOlderView()).containsExactly("n1");
+    assertThat(f.n1.router.lacksView(f.now)).isTrue();
+  }
+
+  @Test
   void shouldJudgeNobodyWhileItSendsClientsAwayForAnOutdatedView() {
     f.everySecond(30, () -> f.n1.request(http(udp(1))));
     Connection other = f.n3.connect(new ClientSpec(id(1), 0, 1, Transport.TCP, SECOND, false));

@@ -45,6 +45,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
@@ -67,6 +68,7 @@ public final class ClusterQueries implements NodeQueries {
   private final Vertx vertx;
   private final SlotOwners slotOwners;
   private volatile boolean hasStarted;
+  private volatile BooleanSupplier lacksView = () -> false;
   private final Shards clients;
   final ClientPages pages;
   private final ClusterSummary summary;
@@ -431,11 +433,14 @@ public final class ClusterQueries implements NodeQueries {
     boolean member =
         view != null && view.nodes().stream().anyMatch(n -> n.id().equals(slotOwners.selfId()));
     // A cluster-wide fault must not make every node unready, because they still acknowledge beats.
-    // So the view store matters only until the first view, and an impaired node is unready only
+    // So the view store matters only until the first view, and a node that is impaired or has
+    // missed a view is unready only
     // while a majority can serve its clients.
     boolean others = now.majority();
     String ifMember = hasStarted ? HealthReport.OK : "this node is loading its clients";
-    checks.put("view", member ? ifMember : "this node is not in the view");
+    String ifCurrent = member ? ifMember : "this node is not in the view";
+    checks.put(
+        "view", others && lacksView.getAsBoolean() ? "this node's view is outdated" : ifCurrent);
     checks.put(
         "gossip", now.impaired() && others ? "this node has paused judging" : HealthReport.OK);
     checks.put(
@@ -443,8 +448,13 @@ public final class ClusterQueries implements NodeQueries {
     return Future.succeededFuture(new HealthReport(checks, problems.get()));
   }
 
-  /** Lets this node be ready. */
-  public void onStarted() {
+  /**
+   * Lets this node be ready.
+   *
+   * @param lacksView whether it refuses all clients, because it has missed a view
+   */
+  public void onStarted(BooleanSupplier lacksView) {
+    this.lacksView = lacksView;
     hasStarted = true;
   }
 }

@@ -214,6 +214,13 @@ public final class Routing implements ReportSink {
         : loop.timer(20).compose(waited -> when(isDone, endNanos));
   }
 
+  /** Returns whether all clients are sent to other nodes. */
+  public boolean lacksView() {
+    synchronized (lock) {
+      return router.lacksView(loop.nowNanos());
+    }
+  }
+
   /** See {@link Router#nodesWithOlderView}. */
   public Set<String> nodesWithOlderView() {
     synchronized (lock) {

@@ -20,6 +20,7 @@ class ReadinessTest {
   private final RecordingViewStore store = new RecordingViewStore();
   private final ShardsFixture parts = new ShardsFixture("n1", store);
   private GossipLoop.Snapshot gossip = gossip(false, true);
+  private boolean lacksView;
   private final ClusterQueries queries =
       new ClusterQueries(
           vertx,
@@ -34,7 +35,7 @@ class ReadinessTest {
   @BeforeEach
   void start() {
     assertThat(isReady()).isFalse();
-    queries.onStarted();
+    queries.onStarted(() -> lacksView);
   }
 
   @AfterEach
@@ -73,5 +74,12 @@ class ReadinessTest {
     assertThat(isReady()).isFalse();
     gossip = gossip(true, false);
     assertThat(isReady()).as("the last one of three").isTrue();
+  }
+
+  @Test
+  void shouldNotBeReadyWhileItRefusesAllClients() {
+    parts.adopt(ShardsFixture.view("n1", "n2", "n3"));
+    lacksView = true;
+    assertThat(isReady()).isFalse();
   }
 }
