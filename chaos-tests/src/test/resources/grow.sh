@@ -85,7 +85,7 @@ state localhost >before
 follow grow keygen
 block grow proxy_pass >location
 sed -i -e '/proxy_pass/{r location' -e 'd}' phial.conf
-block grow upstream >upstream.conf
+block grow 'upstream phial' >upstream.conf
 follow grow restart
 follow grow 'add_node n2'
 await '' curl -fsS 10.0.0.2:8080/readyz # cheaper to repeat than a command
@@ -99,6 +99,12 @@ for n in 1 2 3; do
   await '^nothing$' lost 10.0.0.$n
   await OK curl -fsS "10.0.0.$n:8080/ping/${ping##*/}/3"
 done
+
+# nginx must not wait for a node that hangs. 28 is curl's timeout.
+kill -STOP $node
+for _ in 1 2 3 4; do api shop --max-time 30 -X PUT "$PHIAL_NODE/v1/clients/shop/worker/beat?interval=10s" || [ $? != 28 ]; done
+kill -CONT $node
+await '' curl -fsS 10.0.0.1:8080/readyz
 
 follow grow KILL
 await 'Phial n1`: `this node is DEAD' cat chat.log
