@@ -380,7 +380,10 @@ final class AlertStore {
 
   /** Returns the failed runs for one step of the table. */
   List<ClientRecord> failedRuns() {
-    Set<Row> before = seenOnce;
+    Set<Row> before = new LinkedHashSet<>(seenOnce);
+    // The last step may be long ago, and another node may have alerted since.
+    before.removeIf(
+        run -> replicatedStore.present(JobStore.UNALERTED, run.text().subject()) == null);
     seenTwice.addAll(before);
     List<Row> newestFirst =
         replicatedStore.facts(JobStore.UNALERTED).stream()

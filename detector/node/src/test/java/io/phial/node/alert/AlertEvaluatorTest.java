@@ -468,6 +468,28 @@ class AlertEvaluatorTest {
   }
 
   @Test
+  void shouldNotTellOfAFailedRunThatWasDealtWithSinceItLastEvaluated() throws Exception {
+    Node first = new Node("n1", 0);
+    Node second = new Node("n2", 0);
+    pass(30);
+    ReplicatedStore replicatedStore = second.process.replicatedStore;
+    var job = new ClientRecord(ClientSpec.of("backup").asJob(), "n2", Verdict.DEAD, 1, new byte[0]);
+    var failure = new JobReport(Report.Run.Step.FAILURE, 1, 0, "", "", new byte[0]);
+    second.process.isCutOff = true;
+    pass(30);
+    new JobStore(replicatedStore, SECOND, ids -> {}).save(job, List.of(failure));
+    set("backup", Health.WELL);
+    pass(1);
+    second.process.isCutOff = false;
+    first.evaluator.onWake();
+    stores.await(first.evaluator.turn());
+    assertThat(pass(600)).first().isEqualTo("ALERT: backup");
+
+    second.process.isCutOff = true;
+    assertThat(pass(60)).isEmpty();
+  }
+
+  @Test
   void shouldKeepTwentyThousandAlertsWhenTheSendingNodeIsLost() throws Exception {
     new Node("n1", 0);
     Node second = new Node("n2", 0);
