@@ -44,6 +44,9 @@ public final class Takeover {
   /** After this long, a failed read no longer keeps the slots' reports waiting. */
   private static final long LOAD_NANOS_MAX = 3 * SECOND;
 
+  /** A node that has lost its view usually has the next one sooner. */
+  private static final long NO_VIEW_NANOS_MAX = 4 * SECOND;
+
   private static final long RETRY_NANOS = 500 * MILLI;
   private static final int RECORDS_PER_TASK = 256;
 
@@ -150,6 +153,10 @@ public final class Takeover {
   private @Nullable View view;
   private long lastLoad;
   private long blindAtNanos;
+
+  /** When this node last had a view, or had yet to get its first. */
+  private long viewNanos;
+
   private long releasedEpoch = -1;
 
   /**
@@ -299,11 +306,12 @@ public final class Takeover {
 
   /** Starts the reads that are due. Call it after each {@link Router#flush}. */
   public void onTick(long nowNanos) {
-    if (!router.isViewOutdated(nowNanos)) {
+    viewNanos = view != null || releasedEpoch < 0 ? nowNanos : viewNanos;
+    if (!router.isViewOutdated(nowNanos) && nowNanos - viewNanos < NO_VIEW_NANOS_MAX) {
       blindAtNanos = nowNanos;
     } else if (nowNanos - blindAtNanos >= 0) {
       blindAtNanos = nowNanos + RETRY_NANOS;
-      // This node sends its clients away, and the others take their beats to another owner.
+      // This node sends its clients away, and cannot tell whether another one judges them.
       eachOwner((owner, now) -> owner.shard().blind().onRejoining(now));
     }
     if (!outdated.isEmpty() && loads.values().stream().allMatch(load -> load.isFirst)) {

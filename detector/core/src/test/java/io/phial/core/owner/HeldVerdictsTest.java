@@ -86,6 +86,18 @@ class HeldVerdictsTest {
   }
 
   @Test
+  void shouldSayThatItCannotTellWhileNoNodeHasAView() {
+    for (var node : List.of(f.n1, f.n2, f.n3)) {
+      node.takeover.releaseAll();
+      node.router.onOwnDeath(f.now);
+    }
+    f.pass(50_000);
+    assertThat(f.n1.owner.shard().blindness(f.now))
+        .extracting(ProlongedBlindness::cause)
+        .containsExactly(BlindCause.TAKEOVER);
+  }
+
+  @Test
   void shouldKnowWhichNodesHaveAnOlderViewOrNone() {
     f.pass(2_000);
     assertThat(f.n3.router.nodesWithOlderView()).isEmpty();
