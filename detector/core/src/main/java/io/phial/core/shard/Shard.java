@@ -381,6 +381,12 @@ public final class Shard {
     return beats.onAnnounced(row, sequence, 0, untilNanos - nowNanos);
   }
 
+  /** Returns whether a client is UNKNOWN only because it has moved. Its next beat is no event. */
+  public boolean isUnheardSinceMove(int row) {
+    return verdict(row) == Verdict.UNKNOWN
+        && RowFlags.evidence(storage.flags(row)) == Evidence.TAKEOVER;
+  }
+
   /** Returns whether the last that was heard of a client is the announcement of a silence. */
   public boolean isQuiet(int row) {
     storage.check(row);

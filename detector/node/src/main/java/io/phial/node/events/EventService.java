@@ -291,7 +291,7 @@ public final class EventService {
     boolean isHistoryApart =
         newest.to().equals(verdict.name()) && inHistory.atEpochMillis() > newest.atEpochMillis();
     VerdictEvent told = isHistoryApart ? inHistory : newest;
-    if (told.to().equals(verdict.name())) {
+    if (told.to().equals(verdict.name()) && !shard.isUnheardSinceMove(row)) {
       return;
     }
     LastVerdict last = health.lastVerdict(id);
