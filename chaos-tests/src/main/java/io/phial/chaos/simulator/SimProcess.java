@@ -318,6 +318,11 @@ final class SimProcess {
     public Set<String> nodesWithOlderView() {
       return routing.nodesWithOlderView();
     }
+
+    @Override
+    public boolean isAnyNodeAhead() {
+      return routing.isViewOutdated();
+    }
   }
 
   void onMemberEvent(PeerEvent event) {

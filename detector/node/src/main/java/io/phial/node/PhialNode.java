@@ -347,7 +347,10 @@ public final class PhialNode implements NodeHandle {
         now -> replication.replicatedStore.nodes().withMajority(now, cluster.store().memberIds()),
         cluster.store()::memberIds);
     return view.start(
-        wiring::onView, wiring.routing()::onOwnDeath, wiring.routing()::nodesWithOlderView);
+        wiring::onView,
+        wiring.routing()::onOwnDeath,
+        wiring.routing()::nodesWithOlderView,
+        wiring.routing()::isViewOutdated);
   }
 
   /** Returns the client ports. Valid after the start. */

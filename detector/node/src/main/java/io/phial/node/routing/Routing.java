@@ -221,6 +221,13 @@ public final class Routing implements ReportSink {
     }
   }
 
+  /** See {@link Router#isViewOutdated}. */
+  public boolean isViewOutdated() {
+    synchronized (lock) {
+      return router.isViewOutdated(loop.nowNanos());
+    }
+  }
+
   /** See {@link Router#nodesWithOlderView}. */
   public Set<String> nodesWithOlderView() {
     synchronized (lock) {

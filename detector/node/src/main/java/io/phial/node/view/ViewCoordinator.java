@@ -83,6 +83,11 @@ public final class ViewCoordinator extends VerticleBase {
       return Set.of();
     }
 
+    /** Whether another node has had a newer view for a few seconds. */
+    default boolean isAnyNodeAhead() {
+      return false;
+    }
+
     /** Whether this node can use a stored view. If it cannot, the coordinator stops. */
     default boolean accepts(View stored) {
       return true;
@@ -505,11 +510,12 @@ public final class ViewCoordinator extends VerticleBase {
     write(Placement.compute(wanted, current).withFormatLevel(slotOwners.formatLevel()));
   }
 
-  /** True if the view store is empty, and no node with a view is about to merge with it. */
+  /** True if the view store is empty, and no other one seems to have a view either. */
   private boolean isViewLost(GossipLoop.Snapshot now) {
+    boolean hasWaited = clock.getAsLong() - emptySinceNanos >= OUTDATED_NANOS;
     return isStoreEmpty()
         && (store.memberIds().containsAll(living(now))
-            || clock.getAsLong() - emptySinceNanos >= OUTDATED_NANOS);
+            || (hasWaited && !listener.isAnyNodeAhead()));
   }
 
   private boolean isStoreEmpty() {

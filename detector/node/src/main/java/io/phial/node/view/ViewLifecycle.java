@@ -11,6 +11,7 @@ import io.vertx.core.Vertx;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -52,11 +53,13 @@ public final class ViewLifecycle {
    * @param onView takes the previous view, null at first, and the new one
    * @param onOutdated runs when this node must drop its clients until the next view
    * @param nodesWithOlderView as {@link ViewCoordinator.Listener#nodesWithOlderView}
+   * @param isAnyNodeAhead as {@link ViewCoordinator.Listener#isAnyNodeAhead}
    */
   public Future<Void> start(
       BiConsumer<@Nullable View, View> onView,
       Runnable onOutdated,
-      Supplier<Set<String>> nodesWithOlderView) {
+      Supplier<Set<String>> nodesWithOlderView,
+      BooleanSupplier isAnyNodeAhead) {
     Promise<Void> inView = Promise.promise();
     ViewCoordinator.Listener listener =
         new ViewCoordinator.Listener() {
@@ -76,6 +79,11 @@ public final class ViewLifecycle {
           @Override
           public Set<String> nodesWithOlderView() {
             return nodesWithOlderView.get();
+          }
+
+          @Override
+          public boolean isAnyNodeAhead() {
+            return isAnyNodeAhead.getAsBoolean();
           }
 
           @Override

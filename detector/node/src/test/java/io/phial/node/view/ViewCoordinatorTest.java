@@ -215,6 +215,30 @@ class ViewCoordinatorTest {
   }
 
   @Test
+  void shouldWriteNoViewAfterItsDeathWhileANodeInAnotherViewStoreHasOne() {
+    var listener =
+        new ViewCoordinator.Listener() {
+          @Override
+          public void onView(@Nullable View previous, View next) {}
+
+          @Override
+          public boolean isAnyNodeAhead() {
+            return true;
+          }
+        };
+    SlotOwners slots = new SlotOwners("n1");
+    var viewCoordinator = new ViewCoordinator(slots, store, () -> gossip, listener, () -> nowNanos);
+    store.view = ShardsFixture.view("n1", "n2");
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
+    pass(viewCoordinator);
+    slots.outdate();
+    store.view = null;
+    store.memberIds = Set.of("n1");
+    IntStream.range(0, 60).forEach(second -> pass(viewCoordinator));
+    assertThat(store.written).isEmpty();
+  }
+
+  @Test
   void shouldOnlyReadWhenAnotherNodeCoordinates() {
     gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
     ViewCoordinator viewCoordinator = viewCoordinator("n2");
