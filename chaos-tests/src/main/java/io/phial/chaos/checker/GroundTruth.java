@@ -58,7 +58,7 @@ final class GroundTruth {
         long dueMillis = Math.min(untilMillis, fromMillis + act.step().silenceMillis());
         truth.set(act.endMillis(), dueMillis, State.UP);
         // An announced silence begins at some time before its acknowledgement.
-        // No node can tell for how long a failure was on its way over a link that loses packets.
+        // So does a failure whose report has crossed a link that loses packets.
         boolean isUndated =
             act.action() == Action.QUIET
                 || (act.action() == Action.FAILURE

@@ -433,9 +433,8 @@ public final class ClusterQueries implements NodeQueries {
     boolean member =
         view != null && view.nodes().stream().anyMatch(n -> n.id().equals(slotOwners.selfId()));
     // A cluster-wide fault must not make every node unready, because they still acknowledge beats.
-    // So the view store matters only until the first view, and a node that is impaired or has
-    // missed a view is unready only
-    // while a majority can serve its clients.
+    // So the view store matters only until the first view. A node that is impaired or has missed a
+    // view is unready only while it reaches a majority.
     boolean others = now.majority();
     String ifMember = hasStarted ? HealthReport.OK : "this node is loading its clients";
     String ifCurrent = member ? ifMember : "this node is not in the view";
