@@ -315,13 +315,8 @@ final class SimProcess {
     }
 
     @Override
-    public Set<String> nodesWithOlderView() {
-      return routing.nodesWithOlderView();
-    }
-
-    @Override
-    public boolean isAnyNodeAhead() {
-      return routing.isViewOutdated();
+    public Map<String, Long> peerEpochs() {
+      return routing.peerEpochs();
     }
   }
 

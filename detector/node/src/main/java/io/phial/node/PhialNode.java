@@ -346,11 +346,7 @@ public final class PhialNode implements NodeHandle {
     gossip.join(
         now -> replication.replicatedStore.nodes().withMajority(now, cluster.store().memberIds()),
         cluster.store()::memberIds);
-    return view.start(
-        wiring::onView,
-        wiring.routing()::onOwnDeath,
-        wiring.routing()::nodesWithOlderView,
-        wiring.routing()::isViewOutdated);
+    return view.start(wiring::onView, wiring.routing()::onOwnDeath, wiring.routing()::peerEpochs);
   }
 
   /** Returns the client ports. Valid after the start. */

@@ -138,12 +138,10 @@ final class PeerStreams implements PeerStream.Host {
     return isBehind && nowNanos - behindSinceNanos > 2 * CUT_OFF_NANOS;
   }
 
-  /** Returns the nodes whose last batch came under an older view than this, or under none. */
-  Set<String> behind(long epoch) {
+  Map<String, Long> peerEpochs() {
     return streams.entrySet().stream()
-        .filter(it -> it.getValue().peerEpoch() >= 0 && it.getValue().peerEpoch() < epoch)
-        .map(Map.Entry::getKey)
-        .collect(Collectors.toSet());
+        .filter(it -> it.getValue().peerEpoch() >= 0)
+        .collect(Collectors.toMap(Map.Entry::getKey, it -> it.getValue().peerEpoch()));
   }
 
   long lagNanos(long nowNanos) {

@@ -328,9 +328,9 @@ public final class Router {
     return streams.isViewOutdated(nowNanos);
   }
 
-  /** Returns the other nodes whose last message came under an older view, or under none. */
-  public Set<String> nodesWithOlderView() {
-    return streams.behind(view == null ? 0 : view.epoch());
+  /** Returns the epoch of each node's view, if it has sent a message; 0 if it has no view. */
+  public Map<String, Long> peerEpochs() {
+    return streams.peerEpochs();
   }
 
   /** Returns whether {@link #refusal} refuses all slots. */

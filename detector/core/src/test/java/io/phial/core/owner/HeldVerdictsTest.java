@@ -26,6 +26,7 @@ import io.phial.core.routing.Router;
 import io.phial.core.spec.ClientSpec;
 import java.lang.management.ManagementFactory;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests verdicts while the reports of another node are overdue. */
@@ -100,13 +101,14 @@ class HeldVerdictsTest {
   @Test
   void shouldKnowWhichNodesHaveAnOlderViewOrNone() {
     f.pass(2_000);
-    assertThat(f.n3.router.nodesWithOlderView()).isEmpty();
+    long epoch = f.view.epoch();
+    assertThat(f.n3.router.peerEpochs()).containsEntry("n2", epoch);
     f.n2.router.onOwnDeath(f.now);
     f.pass(2_000);
-    assertThat(f.n3.router.nodesWithOlderView()).containsExactly("n2");
+    assertThat(f.n3.router.peerEpochs()).containsEntry("n2", 0L);
     f.adopt(f.view.withEpoch(f.view.epoch() + 1), f.n1);
     f.pass(6_000);
-    assertThat(f.n3.router.nodesWithOlderView()).containsExactly("n1");
+    assertThat(f.n3.router.peerEpochs()).isEqualTo(Map.of("n1", epoch, "n2", epoch + 1));
     assertThat(f.n1.router.lacksView(f.now)).isTrue();
   }
 

@@ -43,7 +43,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -221,17 +220,10 @@ public final class Routing implements ReportSink {
     }
   }
 
-  /** See {@link Router#isViewOutdated}. */
-  public boolean isViewOutdated() {
+  /** See {@link Router#peerEpochs}. */
+  public Map<String, Long> peerEpochs() {
     synchronized (lock) {
-      return router.isViewOutdated(loop.nowNanos());
-    }
-  }
-
-  /** See {@link Router#nodesWithOlderView}. */
-  public Set<String> nodesWithOlderView() {
-    synchronized (lock) {
-      return router.nodesWithOlderView();
+      return router.peerEpochs();
     }
   }
 

@@ -39,6 +39,7 @@ public final class SlotOwners {
   private volatile int timesDeclaredDead;
   private volatile boolean hasMissedViews;
   private volatile boolean isStoreNew;
+  private volatile boolean hasOutsiders;
   private volatile BooleanSupplier isRejoining = () -> false;
   private volatile Supplier<Set<String>> unmergedNodes = Set::of;
   private volatile int firstFormatLevel = FormatLevels.SUPPORTED.lowest();
@@ -117,6 +118,11 @@ public final class SlotOwners {
     return isStoreNew;
   }
 
+  /** Sets whether a live node is neither in the view nor in the view store. */
+  void hasOutsiders(boolean value) {
+    hasOutsiders = value;
+  }
+
   void onEmptyStore() {
     isStoreNew = true;
   }
@@ -178,7 +184,8 @@ public final class SlotOwners {
             || (isSettled()
                 && reachesAll(now, current)
                 && unmergedNodes.get().stream().noneMatch(current::contains));
-    return mayBePartitioned || !now.majority() || now.shutOut() || !isWhole;
+    // A node outside the view store cannot pass on what it has confirmed.
+    return mayBePartitioned || hasOutsiders || !now.majority() || now.shutOut() || !isWhole;
   }
 
   /** Each verdict asks this, so the last answer is kept. */

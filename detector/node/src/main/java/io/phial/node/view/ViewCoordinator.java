@@ -78,14 +78,9 @@ public final class ViewCoordinator extends VerticleBase {
     /** The view no longer holds, so this node must drop its clients until the next one. */
     default void onOutdated() {}
 
-    /** Returns the other nodes whose last message came under an older view, or under none. */
-    default Set<String> nodesWithOlderView() {
-      return Set.of();
-    }
-
-    /** Whether another node has had a newer view for a few seconds. */
-    default boolean isAnyNodeAhead() {
-      return false;
+    /** Returns the epoch of each other node's view, as far as known; 0 if it has no view. */
+    default Map<String, Long> peerEpochs() {
+      return Map.of();
     }
 
     /** Whether this node can use a stored view. If it cannot, the coordinator stops. */
@@ -109,6 +104,7 @@ public final class ViewCoordinator extends VerticleBase {
   /** The nodes that have begun to hand over their slots. */
   private final Set<String> leaving = new HashSet<>();
 
+  private Map<String, Long> peerEpochs = Map.of();
   private @Nullable Context loop;
   private boolean busy;
   private boolean again;
@@ -196,9 +192,12 @@ public final class ViewCoordinator extends VerticleBase {
     long now = clock.getAsLong();
     gossip.get().ids(PeerState.DEAD).forEach(node -> deadNanos.put(node, now));
     deadNanos.values().removeIf(at -> now - at >= REJOIN_NANOS);
-    Set<String> behind = listener.nodesWithOlderView();
-    behindSinceNanos.keySet().retainAll(behind);
-    behind.forEach(node -> behindSinceNanos.putIfAbsent(node, now));
+    peerEpochs = listener.peerEpochs();
+    behindSinceNanos.keySet().removeIf(node -> !isBehind(node));
+    peerEpochs.keySet().stream()
+        .filter(this::isBehind)
+        .forEach(node -> behindSinceNanos.putIfAbsent(node, now));
+    slotOwners.hasOutsiders(gossip.get().ids(PeerState.ALIVE).stream().anyMatch(this::isOutsider));
     if (slotOwners.isOwnSide() && slotOwners.hasMissedViews() && gossip.get().rosterMajority()) {
       // The others may not have heard of its return, so they need not declare it dead again.
       slotOwners.outdate();
@@ -515,7 +514,7 @@ public final class ViewCoordinator extends VerticleBase {
     boolean hasWaited = clock.getAsLong() - emptySinceNanos >= OUTDATED_NANOS;
     return isStoreEmpty()
         && (store.memberIds().containsAll(living(now))
-            || (hasWaited && !listener.isAnyNodeAhead()));
+            || (hasWaited && peerEpochs.values().stream().noneMatch(epoch -> epoch > usedEpoch())));
   }
 
   private boolean isStoreEmpty() {
@@ -588,8 +587,30 @@ public final class ViewCoordinator extends VerticleBase {
     boolean lacksView =
         deadNanos.containsKey(node)
             || (sinceNanos != null && clock.getAsLong() - sinceNanos >= BEHIND_NANOS);
-    Set<String> inStore = lacksView ? store.memberIds() : Set.of();
+    // Without a wait, or coordinators that began theirs at other times would undo each other's
+    // views.
+    boolean staysOut = isOutsider(node) && (isBehind(node) || !peerEpochs.containsKey(node));
+    return staysOut || (lacksView && isOutsideStore(node));
+  }
+
+  /** Whether a node is neither in the view nor in the view store. */
+  private boolean isOutsider(String node) {
+    View current = slotOwners.view();
+    return current != null && !current.contains(node) && isOutsideStore(node);
+  }
+
+  private boolean isOutsideStore(String node) {
+    Set<String> inStore = store.memberIds();
     return !inStore.isEmpty() && !inStore.contains(node);
+  }
+
+  private boolean isBehind(String node) {
+    return peerEpochs.getOrDefault(node, Long.MAX_VALUE) < usedEpoch();
+  }
+
+  /** The epoch that this node tells the others. */
+  private long usedEpoch() {
+    return slotOwners.isOutdated() ? 0 : slotOwners.epoch();
   }
 
   // A node that keeps pausing gets no slots.

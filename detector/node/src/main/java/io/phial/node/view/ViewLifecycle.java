@@ -8,10 +8,9 @@ import io.phial.node.gossip.MembershipSource;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -52,14 +51,12 @@ public final class ViewLifecycle {
    *
    * @param onView takes the previous view, null at first, and the new one
    * @param onOutdated runs when this node must drop its clients until the next view
-   * @param nodesWithOlderView as {@link ViewCoordinator.Listener#nodesWithOlderView}
-   * @param isAnyNodeAhead as {@link ViewCoordinator.Listener#isAnyNodeAhead}
+   * @param peerEpochs as {@link ViewCoordinator.Listener#peerEpochs}
    */
   public Future<Void> start(
       BiConsumer<@Nullable View, View> onView,
       Runnable onOutdated,
-      Supplier<Set<String>> nodesWithOlderView,
-      BooleanSupplier isAnyNodeAhead) {
+      Supplier<Map<String, Long>> peerEpochs) {
     Promise<Void> inView = Promise.promise();
     ViewCoordinator.Listener listener =
         new ViewCoordinator.Listener() {
@@ -77,13 +74,8 @@ public final class ViewLifecycle {
           }
 
           @Override
-          public Set<String> nodesWithOlderView() {
-            return nodesWithOlderView.get();
-          }
-
-          @Override
-          public boolean isAnyNodeAhead() {
-            return isAnyNodeAhead.getAsBoolean();
+          public Map<String, Long> peerEpochs() {
+            return peerEpochs.get();
           }
 
           @Override

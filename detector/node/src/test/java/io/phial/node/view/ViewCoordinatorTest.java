@@ -16,6 +16,7 @@ import io.phial.node.owner.ShardsFixture;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,18 @@ class ViewCoordinatorTest {
           adopted.add(next);
         },
         () -> nowNanos);
+  }
+
+  private static ViewCoordinator.Listener knows(Map<String, Long> epochs) {
+    return new ViewCoordinator.Listener() {
+      @Override
+      public void onView(@Nullable View previous, View next) {}
+
+      @Override
+      public Map<String, Long> peerEpochs() {
+        return epochs;
+      }
+    };
   }
 
   private static PeerStatus member(String id, PeerState state) {
@@ -133,16 +146,7 @@ class ViewCoordinatorTest {
             member("n2", PeerState.ALIVE),
             member("n3", PeerState.ALIVE),
             member("n4", PeerState.ALIVE));
-    var listener =
-        new ViewCoordinator.Listener() {
-          @Override
-          public void onView(@Nullable View previous, View next) {}
-
-          @Override
-          public Set<String> nodesWithOlderView() {
-            return Set.of("n1", "n4");
-          }
-        };
+    var listener = knows(Map.of("n1", 0L, "n4", 0L));
     var viewCoordinator =
         new ViewCoordinator(new SlotOwners("n3"), store, () -> gossip, listener, () -> nowNanos);
     IntStream.range(0, 15).forEach(second -> pass(viewCoordinator));
@@ -153,6 +157,26 @@ class ViewCoordinatorTest {
     store.memberIds = Set.of("n1", "n2", "n3", "n4");
     IntStream.range(0, 15).forEach(second -> pass(viewCoordinator));
     assertThat(nodes()).containsExactly("n1", "n2", "n3", "n4");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"n2, 1, 0", "n3, 0, 0", "n3, 1, 1"})
+  void shouldAddANodeOutsideTheViewStoreOnlyIfItKeepsUp(String known, long epoch, int writes) {
+    store.view = ShardsFixture.view("n1", "n2");
+    store.memberIds = Set.of("n1", "n2");
+    gossip =
+        sees(
+            member("n1", PeerState.ALIVE),
+            member("n2", PeerState.ALIVE),
+            member("n3", PeerState.ALIVE));
+    SlotOwners slots = new SlotOwners("n1");
+    var viewCoordinator =
+        new ViewCoordinator(
+            slots, store, () -> gossip, knows(Map.of(known, epoch)), () -> nowNanos);
+    pass(viewCoordinator);
+    pass(viewCoordinator);
+    assertThat(store.written).hasSize(writes);
+    assertThat(slots.isPartial(gossip, false)).isEqualTo(writes == 0);
   }
 
   @Test
@@ -216,16 +240,7 @@ class ViewCoordinatorTest {
 
   @Test
   void shouldWriteNoViewAfterItsDeathWhileANodeInAnotherViewStoreHasOne() {
-    var listener =
-        new ViewCoordinator.Listener() {
-          @Override
-          public void onView(@Nullable View previous, View next) {}
-
-          @Override
-          public boolean isAnyNodeAhead() {
-            return true;
-          }
-        };
+    var listener = knows(Map.of("n2", 2L));
     SlotOwners slots = new SlotOwners("n1");
     var viewCoordinator = new ViewCoordinator(slots, store, () -> gossip, listener, () -> nowNanos);
     store.view = ShardsFixture.view("n1", "n2");
