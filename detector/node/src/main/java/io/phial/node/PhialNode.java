@@ -201,7 +201,7 @@ public final class PhialNode implements NodeHandle {
         .compose(joined -> wiring.routing().whenLoaded())
         .onSuccess(
             joined -> {
-              wiring.queries().onStarted(wiring.routing()::lacksView);
+              wiring.queries().onStarted(wiring.routing()::isViewOutdated);
               wiring.alerts().start();
               wiring.startProbes();
               watchSettings();

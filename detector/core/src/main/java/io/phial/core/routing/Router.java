@@ -333,11 +333,6 @@ public final class Router {
     return streams.peerEpochs();
   }
 
-  /** Returns whether {@link #refusal} refuses all slots. */
-  public boolean lacksView(long nowNanos) {
-    return view == null || streams.isViewOutdated(nowNanos);
-  }
-
   /** Returns whether {@link #refusal} refuses any slot. */
   public boolean isRefusing(long nowNanos) {
     return view == null

@@ -109,7 +109,7 @@ class HeldVerdictsTest {
     f.adopt(f.view.withEpoch(f.view.epoch() + 1), f.n1);
     f.pass(6_000);
     assertThat(f.n3.router.peerEpochs()).isEqualTo(Map.of("n1", epoch, "n2", epoch + 1));
-    assertThat(f.n1.router.lacksView(f.now)).isTrue();
+    assertThat(f.n1.router.isViewOutdated(f.now)).isTrue();
   }
 
   @Test

@@ -68,7 +68,7 @@ public final class ClusterQueries implements NodeQueries {
   private final Vertx vertx;
   private final SlotOwners slotOwners;
   private volatile boolean hasStarted;
-  private volatile BooleanSupplier lacksView = () -> false;
+  private volatile BooleanSupplier isViewOutdated = () -> false;
   private final Shards clients;
   final ClientPages pages;
   private final ClusterSummary summary;
@@ -433,13 +433,12 @@ public final class ClusterQueries implements NodeQueries {
     boolean member =
         view != null && view.nodes().stream().anyMatch(n -> n.id().equals(slotOwners.selfId()));
     // A cluster-wide fault must not make every node unready, because they still acknowledge beats.
-    // So the view store matters only until the first view. A node that is impaired or has missed a
-    // view is unready only while it reaches a majority.
+    // So the view store matters only until the first view. An impaired node is unready only while
+    // a majority can serve its clients, and an outdated one only while another node is ahead.
     boolean others = now.majority();
     String ifMember = hasStarted ? HealthReport.OK : "this node is loading its clients";
     String ifCurrent = member ? ifMember : "this node is not in the view";
-    checks.put(
-        "view", others && lacksView.getAsBoolean() ? "this node's view is outdated" : ifCurrent);
+    checks.put("view", isViewOutdated.getAsBoolean() ? "this node's view is outdated" : ifCurrent);
     checks.put(
         "gossip", now.impaired() && others ? "this node has paused judging" : HealthReport.OK);
     checks.put(
@@ -450,10 +449,10 @@ public final class ClusterQueries implements NodeQueries {
   /**
    * Lets this node be ready.
    *
-   * @param lacksView whether it refuses all clients, because it has missed a view
+   * @param isViewOutdated whether it refuses all clients, because another node has a newer view
    */
-  public void onStarted(BooleanSupplier lacksView) {
-    this.lacksView = lacksView;
+  public void onStarted(BooleanSupplier isViewOutdated) {
+    this.isViewOutdated = isViewOutdated;
     hasStarted = true;
   }
 }

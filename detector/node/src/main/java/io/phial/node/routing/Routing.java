@@ -213,10 +213,10 @@ public final class Routing implements ReportSink {
         : loop.timer(20).compose(waited -> when(isDone, endNanos));
   }
 
-  /** Returns whether all clients are sent to other nodes. */
-  public boolean lacksView() {
+  /** See {@link Router#isViewOutdated}. */
+  public boolean isViewOutdated() {
     synchronized (lock) {
-      return router.lacksView(loop.nowNanos());
+      return router.isViewOutdated(loop.nowNanos());
     }
   }
 

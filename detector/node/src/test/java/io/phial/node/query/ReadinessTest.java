@@ -20,7 +20,7 @@ class ReadinessTest {
   private final RecordingViewStore store = new RecordingViewStore();
   private final ShardsFixture parts = new ShardsFixture("n1", store);
   private GossipLoop.Snapshot gossip = gossip(false, true);
-  private boolean lacksView;
+  private boolean isViewOutdated;
   private final ClusterQueries queries =
       new ClusterQueries(
           vertx,
@@ -35,7 +35,7 @@ class ReadinessTest {
   @BeforeEach
   void start() {
     assertThat(isReady()).isFalse();
-    queries.onStarted(() -> lacksView);
+    queries.onStarted(() -> isViewOutdated);
   }
 
   @AfterEach
@@ -79,7 +79,7 @@ class ReadinessTest {
   @Test
   void shouldNotBeReadyWhileItRefusesAllClients() {
     parts.adopt(ShardsFixture.view("n1", "n2", "n3"));
-    lacksView = true;
+    isViewOutdated = true;
     assertThat(isReady()).isFalse();
   }
 }
