@@ -334,8 +334,13 @@ public final class BlindPeriods {
    * What other nodes have confirmed in this one's place is still missing. Repeat it each second.
    */
   public void onRejoining(long nowNanos) {
+    onRejoining(0, nowNanos);
+  }
+
+  /** As {@link #onRejoining(long)}, if that has been so for some time already. */
+  public void onRejoining(long agoNanos, long nowNanos) {
     rejoinedNanos = nowNanos + SECOND + LATE_NANOS;
-    extend(BlindCause.TAKEOVER, Scope.ALL, nowNanos, nowNanos, rejoinedNanos - nowNanos);
+    extend(BlindCause.TAKEOVER, Scope.ALL, nowNanos - agoNanos, nowNanos, rejoinedNanos - nowNanos);
   }
 
   public boolean isRejoining(long nowNanos) {

@@ -4,6 +4,7 @@ import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
 
 import io.phial.Verdict;
+import io.phial.core.blind.BlindPeriods;
 import io.phial.core.overload.PhaseSpreader;
 import io.phial.core.owner.Owner.SlotState;
 import io.phial.core.placement.Slots;
@@ -44,8 +45,8 @@ public final class Takeover {
   /** After this long, a failed read no longer keeps the slots' reports waiting. */
   private static final long LOAD_NANOS_MAX = 3 * SECOND;
 
-  /** A node that has lost its view usually has the next one sooner. */
-  private static final long NO_VIEW_NANOS_MAX = 4 * SECOND;
+  /** A shorter time without a view needs no alert, and must not delay the verdicts after it. */
+  private static final long NO_VIEW_NANOS_MAX = BlindPeriods.ALERT_AFTER_NANOS;
 
   private static final long RETRY_NANOS = 500 * MILLI;
   private static final int RECORDS_PER_TASK = 256;
@@ -312,7 +313,8 @@ public final class Takeover {
     } else if (nowNanos - blindAtNanos >= 0) {
       blindAtNanos = nowNanos + RETRY_NANOS;
       // This node sends its clients away, and cannot tell whether another one judges them.
-      eachOwner((owner, now) -> owner.shard().blind().onRejoining(now));
+      long agoNanos = nowNanos - viewNanos < NO_VIEW_NANOS_MAX ? 0 : nowNanos - viewNanos;
+      eachOwner((owner, now) -> owner.shard().blind().onRejoining(agoNanos, now));
     }
     if (!outdated.isEmpty() && loads.values().stream().allMatch(load -> load.isFirst)) {
       Load again = new Load((BitSet) outdated.clone(), nowNanos);
