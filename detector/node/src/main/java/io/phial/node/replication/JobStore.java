@@ -78,14 +78,17 @@ public final class JobStore {
     }
   }
 
+  /** When a run succeeded, by the logical clock and in this disk's running time. */
+  private record Success(long clock, long runningMillis) {}
+
   private final ReplicatedStore replicatedStore;
   private final Map<String, Known> known = new ConcurrentHashMap<>();
 
   /** The jobs that were known, until another node changed them. */
   private final Set<String> outdated = ConcurrentHashMap.newKeySet();
 
-  /** The clock of each job's last success, while this node may lack the failures of others. */
-  private final Map<String, Long> successClocks = new ConcurrentHashMap<>();
+  /** Each job's last success, while this node may lack the failures of others. */
+  private final Map<String, Success> successes = new ConcurrentHashMap<>();
 
   private final long retentionMillis;
 
@@ -108,9 +111,9 @@ public final class JobStore {
                   .map(row -> row.text().subject())
                   .distinct()
                   .toList();
-          ids.forEach(this::endFailureFromBeforeStart);
+          ids.forEach(this::endEarlierFailure);
           if (!replicatedStore.mayLackStates()) {
-            successClocks.clear();
+            successes.clear();
           }
           if (!ids.isEmpty()) {
             ids.stream().filter(known::containsKey).forEach(outdated::add);
@@ -241,7 +244,9 @@ public final class JobStore {
     JobReport end = reports.stream().filter(JobReport::isEnd).reduce((a, b) -> b).orElse(null);
     boolean isLatest = end != null && clock >= nextClock - step;
     if (end != null && end.step() == Step.SUCCESS && replicatedStore.mayLackStates()) {
-      successClocks.put(id, clockOfReport(record));
+      long reportClock = clockOfReport(record);
+      long waitedMillis = (replicatedStore.clock() - reportClock) / 1_000;
+      successes.put(id, new Success(reportClock, replicatedStore.runningMillis() - waitedMillis));
     }
     if (end != null && end.step() == Step.FAILURE && !isRetired) {
       rows.add(writeFailure(record, "", details));
@@ -304,13 +309,13 @@ public final class JobStore {
    * Ends a failure that arrives after the success that followed it. The clocks alone cannot tell
    * that, because this node may have started with a wrong one. A row's age needs no wall clock.
    */
-  private void endFailureFromBeforeStart(String id) {
-    Long successClock = successClocks.get(id);
+  private void endEarlierFailure(String id) {
+    Success success = successes.get(id);
     Row failure = replicatedStore.present(FAILURE, id);
-    if (successClock != null
+    if (success != null
         && failure != null
-        && replicatedStore.millisBeforeStart(failure) > 0
-        && successClock - failure.generation() > 1_000 * ROUNDING_MILLIS) {
+        && success.runningMillis - failure.bornMillis() > ROUNDING_MILLIS
+        && success.clock - failure.generation() > 1_000 * ROUNDING_MILLIS) {
       var text = new Row.Text(FAILURE, id, Row.REMOVED, "{}");
       replicatedStore.write(text, failure.generation(), replicatedStore.clock());
     }
@@ -327,7 +332,7 @@ public final class JobStore {
   /** Forgets a job that a full node has dropped. */
   public void remove(String id) {
     known.remove(id);
-    successClocks.remove(id);
+    successes.remove(id);
     replicatedStore.remove(FAILURE, id, "");
     replicatedStore.remove(JOB, id, "");
   }

@@ -155,6 +155,28 @@ final class JobStoreTest {
   }
 
   @Test
+  void shouldLetASuccessEndAnUnknownFailureThatIsYoungerThanItsNode() {
+    JobStore other = threeNodesWithAJob().get(0);
+    stores.destroy("n2");
+    stores.pass(30_000);
+    var empty = stores.node("n2", 0);
+    var started = new JobStore(empty.replicatedStore, 60 * SECOND, ids -> {});
+    empty.hasSeeds = true;
+    empty.isCutOff = true;
+    empty.start();
+    stores.pass(5_000);
+    other.save(reported(Verdict.DEAD, 0), run(Step.FAILURE));
+    stores.pass(5_000);
+    started.save(reported(Verdict.ALIVE, 0), run(Step.SUCCESS));
+    empty.isCutOff = false;
+    stores.pass(30_000);
+
+    assertThat(List.of(other, started))
+        .extracting(it -> it.take("backup").verdict())
+        .containsOnly(Verdict.ALIVE);
+  }
+
+  @Test
   void shouldNotLetASuccessThatHasWaitedEndALaterFailure() {
     List<JobStore> facts = threeNodesWithAJob();
     facts.get(0).save(job(Verdict.DEAD), run(Step.FAILURE));
