@@ -43,6 +43,7 @@ final class AllowedLosses {
     List<Event> events =
         history.events(id).stream()
             .filter(it -> it.atMillis() >= start.beginMillis() && it.atMillis() < untilMillis)
+            .dropWhile(it -> it.is("LEFT") && it.atMillis() <= start.endMillis())
             .toList();
     // A running service that a crash has taken is new again at its next beat.
     Stream<History.Crash> crashes =

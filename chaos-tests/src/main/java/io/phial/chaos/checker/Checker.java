@@ -278,12 +278,20 @@ public final class Checker {
   /** True if a crash may have lost the plain beats with which a service ended its silence early. */
   private boolean isLostReturn(int index, Act end) {
     Act start = acts.get(index);
-    return index > 0
-        && acts.get(index - 1).action() == Action.QUIET
+    return lastSilenceBefore(index) == Action.QUIET
         && start.action().isBeating()
         && !start.equals(end)
         && !mustHold(end)
         && AllowedLosses.isLostInCrash(history, id, start, end, endMillis);
+  }
+
+  /** Returns how the client last stopped beating before an act, or null. */
+  private @Nullable Action lastSilenceBefore(int index) {
+    return acts.subList(0, index).stream()
+        .map(Act::action)
+        .filter(it -> !it.isBeating())
+        .reduce((a, b) -> b)
+        .orElse(null);
   }
 
   private long computeLimitMillis(Act act) {
@@ -521,8 +529,10 @@ public final class Checker {
     long untilMillis = index + 1 < acts.size() ? acts.get(index + 1).beginMillis() : endMillis;
     for (Act start : acts.subList(0, index)) {
       Event before = lastBefore(start.beginMillis());
+      // The verdict about a goodbye can come after the next start has begun.
+      boolean hasLeft = !between(start.beginMillis(), start.endMillis(), e -> e.is(LEFT)).isEmpty();
       if (start.action().isBeating()
-          && (before == null || before.is(DEAD) || before.is(LEFT))
+          && (before == null || before.is(DEAD) || before.is(LEFT) || hasLeft)
           && (AllowedLosses.isLostInCrash(history, id, start, end, untilMillis)
               || IntStream.range(acts.indexOf(start), index)
                   .allMatch(i -> !acts.get(i).isAcknowledged() || wasTurnedAway(i)))) {

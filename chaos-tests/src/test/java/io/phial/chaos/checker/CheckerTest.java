@@ -307,6 +307,15 @@ class CheckerTest {
   }
 
   @Test
+  void shouldLetACrashLoseAReturnFromSilenceThatTookSeveralSteps() {
+    for (int returnsAt : List.of(38, 39)) {
+      Client client = running().says(10, QUIET, 1_000, ACKNOWLEDGED).starts(returnsAt).starts(40);
+      client.does(41, CRASH).fault(NodeFault.Kind.KILL, 41, 50).history.crashed(0, 41_000);
+      assertThat(client.check("UNKNOWN").hasPassed()).isEqualTo(returnsAt == 39);
+    }
+  }
+
+  @Test
   void shouldWantALostServiceRegisteredAgainUnlessItsBeatsWereRefused() {
     for (boolean isRefused : List.of(false, true)) {
       Client client = running().fault(NodeFault.Kind.KILL_ALL, 1, 15).beats(4, 13).does(14, HANG);
