@@ -35,6 +35,8 @@ public record BlindPeriod(
     RETURNING,
     /** The services from stored records that have not been heard since. */
     RESTORED,
+    /** The services and jobs that were taken over in the period, and have not been heard since. */
+    TAKEN_OVER,
     /** The devices behind the MQTT broker that have not been heard since the cause ended. */
     BEHIND_BROKER,
     /** The services that beat with datagrams. */

@@ -343,6 +343,13 @@ public final class BlindPeriods {
     extend(BlindCause.TAKEOVER, Scope.ALL, nowNanos - agoNanos, nowNanos, rejoinedNanos - nowNanos);
   }
 
+  /**
+   * A running node has been unable to pass on its reports since an instant. Repeat it each second.
+   */
+  public void onReportsStranded(long fromNanos, long nowNanos) {
+    extend(BlindCause.TAKEOVER, Scope.TAKEN_OVER, fromNanos, nowNanos, SECOND + LATE_NANOS);
+  }
+
   public boolean isRejoining(long nowNanos) {
     return rejoinedNanos - nowNanos > 0;
   }

@@ -150,6 +150,11 @@ public final class Takeover {
   /** The slots for which states of other nodes have arrived since they were read. */
   private final BitSet outdated = new BitSet();
 
+  /** The running nodes outside the view whose reports were missing when this one took slots. */
+  private final Set<String> stranded = new HashSet<>();
+
+  private long strandedSinceNanos;
+  private long gainedNanos;
   private BitSet owned = new BitSet();
   private @Nullable View view;
   private long lastLoad;
@@ -191,6 +196,7 @@ public final class Takeover {
     if (!gained.isEmpty()) {
       Load load = new Load(gained, nowNanos);
       loads.put(++lastLoad, load);
+      gainedNanos = nowNanos;
       load.outageNanos = outageNanos;
       load.before = before;
       load.awaited.addAll(possibleOwners(gained, before, next));
@@ -303,6 +309,29 @@ public final class Takeover {
   /** Completes {@link Actions#handOver}. */
   public void onHandedOver(Delivery request, long nowNanos) {
     router.reply(request.origin(), new Message.Answer(request.request(), Reply.APPLIED), nowNanos);
+  }
+
+  /**
+   * Takes the running nodes whose rows do not arrive. Call it several times a second.
+   *
+   * <p>A node that has lost the view store cannot pass on the goodbyes and runs that it has
+   * confirmed. As long as it runs, they may yet arrive, so the clients that are taken over
+   * meanwhile are not judged by their old records.
+   */
+  public void onStrandedNodes(List<String> nodes, long nowNanos) {
+    stranded.retainAll(nodes);
+    View current = view;
+    // A node that starts may get its slots before it has heard of the others.
+    if (current != null && !owned.isEmpty() && nowNanos - gainedNanos < LOAD_NANOS_MAX) {
+      strandedSinceNanos = stranded.isEmpty() ? gainedNanos : strandedSinceNanos;
+      nodes.stream()
+          .filter(node -> !current.contains(node) && !router.isPausing(node))
+          .forEach(stranded::add);
+    }
+    if (!stranded.isEmpty()) {
+      long sinceNanos = strandedSinceNanos;
+      eachOwner((owner, now) -> owner.shard().blind().onReportsStranded(sinceNanos, now));
+    }
   }
 
   /** Starts the reads that are due. Call it after each {@link Router#flush}. */

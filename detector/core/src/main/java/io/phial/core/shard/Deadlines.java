@@ -208,7 +208,8 @@ final class Deadlines {
     if (clients.jobs().contains(row)) {
       return period.scope() == Scope.ALL
           || period.scope() == Scope.JOBS
-          || period.scope() == Scope.SILENT_SINCE_CAUSE;
+          || period.scope() == Scope.SILENT_SINCE_CAUSE
+          || (period.scope() == Scope.TAKEN_OVER && isTakenOverIn(row, period));
     }
     return switch (period.scope()) {
       case ALL, SERVICES -> true;
@@ -224,11 +225,20 @@ final class Deadlines {
           clients.is(row, RowFlags.CLOSED | RowFlags.UNHEARD) || isDisconnected(row);
       case RETURNING -> isReturning(row);
       case RESTORED -> isReturning(row) && clients.is(row, RowFlags.UNHEARD);
+      case TAKEN_OVER -> isReturning(row) && isTakenOverIn(row, period);
       case BEHIND_BROKER -> clients.isViaBroker(row) && isSilentSince(row, period.causeEndNanos());
       case DATAGRAMS, CONNECTIONS, OTHER_INPUTS -> period.scope() == inputOf(row);
       case WITHOUT_FIRST_BEAT -> inputOf(row) == Scope.DATAGRAMS && !clients.isSessionUsed(row);
       case JOBS, UNLISTED -> false;
     };
+  }
+
+  private boolean isTakenOverIn(int row, BlindPeriod period) {
+    SilenceState silenceState = clients.silenceStateIfAny(row);
+    BlindPeriod own = silenceState == null ? null : silenceState.period;
+    return own != null
+        && own.cause() == BlindCause.TAKEOVER
+        && own.causeEndNanos() - period.fromNanos() >= 0;
   }
 
   /** Returns the scope of the services that beat in the same way as this one. */

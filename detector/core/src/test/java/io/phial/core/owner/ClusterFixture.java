@@ -152,6 +152,9 @@ final class ClusterFixture {
 
   private final Set<List<String>> cuts = new HashSet<>();
 
+  /** The running nodes whose rows do not reach the others. */
+  final List<String> stranded = new ArrayList<>();
+
   final Node n1 = start("n1");
   final Node n2 = start("n2");
   final Node n3 = start("n3");
@@ -439,6 +442,7 @@ final class ClusterFixture {
     private void tick() {
       owner.onTick(now - watermarkNanos, now, () -> true);
       watermarkNanos = now - router.lagNanos(now);
+      takeover.onStrandedNodes(stranded, now);
     }
 
     private void turn() {

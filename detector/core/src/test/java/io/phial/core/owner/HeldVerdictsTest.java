@@ -9,6 +9,7 @@ import static io.phial.core.owner.ClusterFixture.ID;
 import static io.phial.core.owner.ClusterFixture.goodbye;
 import static io.phial.core.owner.ClusterFixture.http;
 import static io.phial.core.owner.ClusterFixture.id;
+import static io.phial.core.owner.ClusterFixture.success;
 import static io.phial.core.owner.ClusterFixture.tcp;
 import static io.phial.core.owner.ClusterFixture.udp;
 import static io.phial.core.report.Reply.APPLIED;
@@ -28,6 +29,8 @@ import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests verdicts while the reports of another node are overdue. */
 class HeldVerdictsTest {
@@ -96,6 +99,31 @@ class HeldVerdictsTest {
     assertThat(f.n1.owner.shard().blindness(f.now))
         .extracting(ProlongedBlindness::cause)
         .containsExactly(BlindCause.TAKEOVER);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldNotJudgeByOldRecordsWhileARunningNodeCannotPassOnItsReports(boolean isJob) {
+    String heard = id(1);
+    f.n3.request(isJob ? success() : http(udp(1)));
+    f.n3.request(http(udp(heard, 1)));
+    f.stranded.add("n1");
+    f.adopt(f.next("n2", "n3"), f.n1);
+    f.pass(5_000);
+    f.n3.request(http(udp(heard, 1)));
+    f.pass(120_000);
+
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+    assertThat(f.verdicts(heard)).endsWith(DEAD);
+    assertThat(f.n2.owner.shard().blindness(f.now))
+        .flatExtracting(ProlongedBlindness::overdue)
+        .extracting(ProlongedBlindness.Overdue::id)
+        .containsExactly(ID);
+
+    f.stranded.clear();
+    f.pass(40_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertThat(f.n2.owner.shard().blindness(f.now)).isEmpty();
   }
 
   @Test

@@ -50,6 +50,7 @@ public final class ClientStore {
   private static final long TIMINGS_MILLIS_MAX = 2_000;
 
   private static final long RETRY_MILLIS = 90_000;
+  private static final long STRANDED_MILLIS = 500;
   private static final int ENDS_MAX = 1_024;
   private static final int DROPPED_REMOVALS_MAX = 1 << 16;
 
@@ -129,6 +130,12 @@ public final class ClientStore {
    * restarted.
    */
   public void onView(boolean isFirst, boolean isStoreNew) {
+    if (isFirst) {
+      loop.every(
+          STRANDED_MILLIS,
+          () ->
+              takeover.run((it, now) -> it.onStrandedNodes(replicatedStore.strandedNodes(), now)));
+    }
     if (isFirst && isStoreNew && replicatedStore.hasPast()) {
       replicatedStore.declare(new Row.Text(RESTART, "", "", "{}"));
     }

@@ -669,6 +669,14 @@ public final class ReplicatedStore {
     return recovery.unmerged();
   }
 
+  /** Returns the quorum members that gossip reaches, but whose rows do not arrive. On the loop. */
+  public List<String> strandedNodes() {
+    return peers.ids().stream()
+        .filter(id -> recovery.unmerged().contains(id) || antiEntropy.isUnanswered(id))
+        .filter(id -> nodes.ids().contains(id))
+        .toList();
+  }
+
   /** As {@link #isRejoining}, or this node has just started and may lack the states of others. */
   public boolean mayLackStates() {
     return refillTicks > 0 || isRejoining();

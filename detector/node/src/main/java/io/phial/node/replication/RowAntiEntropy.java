@@ -81,6 +81,9 @@ final class RowAntiEntropy {
     /** This node has all that the peer had at this time. */
     long completeClock;
 
+    /** When the last question that it did not answer was asked. */
+    long unansweredClock;
+
     /** Whether it stays, and had all rows of this node at its last answer. */
     boolean isSuccessor;
 
@@ -198,6 +201,8 @@ final class RowAntiEntropy {
               peer.isStaying = result.succeeded() && result.result().isStaying();
               if (result.succeeded()) {
                 onFacts(id, peer, question, result.result());
+              } else {
+                peer.unansweredClock = question.clock();
               }
               peer.isDue |= result.failed();
               loop.later(
@@ -363,6 +368,11 @@ final class RowAntiEntropy {
   long completeClock(String id) {
     peer(id).isDue = true;
     return peer(id).completeClock;
+  }
+
+  /** Returns whether a node has failed to answer, and its rows have not all come since. */
+  boolean isUnanswered(String id) {
+    return peer(id).unansweredClock > peer(id).completeClock;
   }
 
   /** Returns whether some node stays, and had all facts and runs of this one at its last answer. */

@@ -163,4 +163,16 @@ final class ServiceRowsTest {
     stores.pass(7_000);
     assertThat(n1.replicatedStore.unmergedNodes()).isEmpty();
   }
+
+  @Test
+  void shouldKnowWhoseRowsDoNotArriveAlthoughGossipHasAlwaysReachedIt() {
+    stores.pass(5_000);
+    n2.isOnBus = false;
+    stores.pass(30_000);
+    assertThat(n1.replicatedStore.strandedNodes()).containsExactly("n2");
+
+    n2.isOnBus = true;
+    stores.pass(7_000);
+    assertThat(n1.replicatedStore.strandedNodes()).isEmpty();
+  }
 }
