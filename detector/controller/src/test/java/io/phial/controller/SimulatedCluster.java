@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Random;
@@ -206,9 +207,15 @@ final class SimulatedCluster {
     String min = app.givenMin > 0 ? ", 'phial.io/min': '" + app.givenMin + "'" : "";
     String probe = app.hasStartupProbe() ? "'startupProbe': {'failureThreshold': 30}" : "";
     String json =
-        ("{'metadata': {'namespace': 'shop', 'name': '%s', 'annotations': {'phial.io/watch': 'true'%s}},"
-                + " 'spec': {'replicas': %d, 'template': {'spec': {'containers': [{%s}]}}}, 'status': {'desiredNumberScheduled': %d}}")
-            .formatted(app.name, min, replicas, probe, replicas);
+        String.format(
+            Locale.ROOT,
+            "{'metadata': {'namespace': 'shop', 'name': '%s', 'annotations': {'phial.io/watch': 'true'%s}},"
+                + " 'spec': {'replicas': %d, 'template': {'spec': {'containers': [{%s}]}}}, 'status': {'desiredNumberScheduled': %d}}",
+            app.name,
+            min,
+            replicas,
+            probe,
+            replicas);
     app.object = Workload.Service.of(word(app.kind), JsonView.parse(json.replace('\'', '"')));
   }
 

@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -92,15 +93,16 @@ final class WeekRules {
           cluster.apps.stream()
               .map(
                   it ->
-                      "%s %s sidecars=%s recreated=%s replicas=%d min=%d start=%d"
-                          .formatted(
-                              it.name,
-                              it.kind,
-                              it.hasSidecars,
-                              it.isRecreated,
-                              it.replicas,
-                              it.givenMin,
-                              it.startSeconds))
+                      String.format(
+                          Locale.ROOT,
+                          "%s %s sidecars=%s recreated=%s replicas=%d min=%d start=%d",
+                          it.name,
+                          it.kind,
+                          it.hasSidecars,
+                          it.isRecreated,
+                          it.replicas,
+                          it.givenMin,
+                          it.startSeconds))
               .toList();
       finding =
           rule
