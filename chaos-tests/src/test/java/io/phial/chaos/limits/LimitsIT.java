@@ -91,8 +91,13 @@ class LimitsIT {
 
     @Override
     public String toString() {
-      return "facts %3.0f %%, clients %3.0f %%, heap %3.0f MB, database %3.0f MB"
-          .formatted(100 * facts, 100 * clients, heapMegabytes, fileMegabytes);
+      return String.format(
+          Locale.ROOT,
+          "facts %3.0f %%, clients %3.0f %%, heap %3.0f MB, database %3.0f MB",
+          100 * facts,
+          100 * clients,
+          heapMegabytes,
+          fileMegabytes);
     }
   }
 
@@ -227,13 +232,17 @@ class LimitsIT {
                   120, () -> ask(address, "GET /v1/summary").body().contains("\"partial\":false")))
           .as("%s has started, see %s", node.name(), node.log())
           .isTrue();
-      VirtualMachine attached = VirtualMachine.attach(Long.toString(node.process().pid()));
-      var url = new JMXServiceURL(attached.startLocalManagementAgent());
-      attached.detach();
-      heaps.add(
-          ManagementFactory.getPlatformMXBean(
-              JMXConnectorFactory.connect(url).getMBeanServerConnection(), MemoryMXBean.class));
+      heaps.add(memoryOf(node));
     }
+  }
+
+  @SuppressWarnings("BanJNDI") // The address comes from a local JVM that this test has started.
+  private static MemoryMXBean memoryOf(Member node) throws Exception {
+    VirtualMachine attached = VirtualMachine.attach(Long.toString(node.process().pid()));
+    var url = new JMXServiceURL(attached.startLocalManagementAgent());
+    attached.detach();
+    return ManagementFactory.getPlatformMXBean(
+        JMXConnectorFactory.connect(url).getMBeanServerConnection(), MemoryMXBean.class);
   }
 
   private boolean failJobsRegularly(Bystander bystander) throws InterruptedException {

@@ -325,7 +325,7 @@ final class Loops {
     packet.write(type);
     int left = rest.size();
     for (; left > 0x7F; left >>= 7) {
-      packet.write(left & 0x7F | 0x80);
+      packet.write((left & 0x7F) | 0x80);
     }
     packet.write(left);
     rest.writeTo(packet);

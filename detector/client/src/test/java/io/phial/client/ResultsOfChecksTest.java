@@ -138,8 +138,8 @@ class ResultsOfChecksTest {
 
   /** Plays one check a second. A dot passes, and an x fails. */
   private void checks(String results) {
-    for (char result : results.toCharArray()) {
-      check(result == '.');
+    for (int i = 0; i < results.length(); i++) {
+      check(results.charAt(i) == '.');
       pass(SECOND);
     }
   }

@@ -801,9 +801,10 @@ class ReconcilerTest implements PhialApi {
   }
 
   private void podWithSidecar(String name, String kind, String status) {
-    String rest = "spec: {nodeName: m, initContainers: [{name: phial-agent}]}, status: {%s}";
-    pods.put(
-        name, Pod.of(object(name, owner(kind, "web"), String.format(Locale.ROOT, rest, status))));
+    String rest =
+        "spec: {nodeName: m, initContainers: [{name: phial-agent}]}, status: {%s}"
+            .formatted(status);
+    pods.put(name, Pod.of(object(name, owner(kind, "web"), rest)));
   }
 
   private void others(String namespace, int count) {

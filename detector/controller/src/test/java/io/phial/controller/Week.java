@@ -68,7 +68,7 @@ final class Week implements PhialApi {
     }
     cluster.after(0, () -> {});
     for (int burst = 0; burst < BURSTS; burst++) {
-      long atMillis = (24 * burst + 1 + random.nextInt(20)) * 60 * MINUTE;
+      long atMillis = (24L * burst + 1 + random.nextInt(20)) * 60 * MINUTE;
       for (int i = 0, count = 1 + random.nextInt(4); i < count; i++) {
         cluster.after(atMillis + between(0, 8 * MINUTE), this::happen);
       }

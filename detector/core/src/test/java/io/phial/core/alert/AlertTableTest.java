@@ -261,7 +261,7 @@ class AlertTableTest {
 
   @Test
   void shouldNotWaitAnewWhenPendingAlertsAreGrouped() {
-    for (int second = 0; second * 1_000 <= AlertTable.GATHER_MILLIS_MAX; second++) {
+    for (int second = 0; second * 1_000L <= AlertTable.GATHER_MILLIS_MAX; second++) {
       listed.put("web/" + second, Health.DEAD);
       pass(1);
     }

@@ -130,6 +130,7 @@ class EjectionLimiterTest {
   void shouldEndAnyExcessInTimeAndEjectAsManyAsItMay() {
     for (int seed = 0; seed < 200; seed++) {
       Random random = new Random(seed);
+      List<State> states = List.of(State.DEAD, State.FAILING, State.WELL);
       Map<String, State> pods = new TreeMap<>();
       Map<String, Long> outUntil = new HashMap<>();
       int changedAt = 0;
@@ -141,7 +142,7 @@ class EjectionLimiterTest {
           String pod = "p" + random.nextInt(7);
           int what = random.nextInt(5);
           pods.compute(
-              pod, (same, before) -> what < 3 ? State.values()[what] : what == 3 ? null : before);
+              pod, (same, before) -> what < 3 ? states.get(what) : what == 3 ? null : before);
           ejections = what == 4 ? new EjectionLimiter() : ejections;
           changedAt = second;
           // The deciding node needs a few seconds to miss a pod that is gone.

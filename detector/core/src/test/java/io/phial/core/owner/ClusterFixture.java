@@ -374,8 +374,9 @@ final class ClusterFixture {
   }
 
   private void merge(ServiceState state, @Nullable Node writer) {
-    if (states.merge(state.id(), state, (held, it) -> it.version() >= held.version() ? it : held)
-        == state) {
+    ServiceState held = states.get(state.id());
+    if (held == null || state.version() >= held.version()) {
+      states.put(state.id(), state);
       records.compute(state.id(), (id, before) -> state.record());
     }
     BitSet slot = new BitSet();
