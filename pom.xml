@@ -125,6 +125,8 @@
     <!-- Error Prone and Spotless take minutes, so only the profiles `lint` and `slow` turn them on. -->
     <errorprone.excluded>.*</errorprone.excluded>
     <spotless.check.skip>true</spotless.check.skip>
+    <!-- All that both profiles exclude. CI runs Error Prone only under `lint`, so `slow` must not check more. -->
+    <generated.sources>.*/generated-.*</generated.sources>
     <!-- Frameworks fill the excluded fields. Tests may pass null on purpose, so they are left out. -->
     <nullaway.arg>-XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.*,org.openjdk.jmh.annotations.Param</nullaway.arg>
     <errorprone.arg>-Xplugin:ErrorProne -XepExcludedPaths:${errorprone.excluded} -Xep:ArrayRecordComponent:OFF -Xep:DefaultLocale:ERROR ${nullaway.arg}</errorprone.arg>
@@ -966,14 +968,14 @@
       <id>lint</id>
       <properties>
         <spotless.check.skip>false</spotless.check.skip>
-        <errorprone.excluded>.*/(generated-|src/test/java/).*</errorprone.excluded>
+        <errorprone.excluded>${generated.sources}</errorprone.excluded>
       </properties>
     </profile>
     <profile>
       <id>slow</id>
       <properties>
         <spotless.check.skip>false</spotless.check.skip>
-        <errorprone.excluded>.*/generated-.*</errorprone.excluded>
+        <errorprone.excluded>${generated.sources}</errorprone.excluded>
       </properties>
       <build>
         <plugins>
