@@ -2,6 +2,7 @@ package io.phial.core.shard;
 
 import static io.phial.common.Nanos.SECOND;
 import static io.phial.common.Nanos.earlier;
+import static java.util.Comparator.comparing;
 
 import io.phial.Verdict;
 import io.phial.core.blind.BlindCause;
@@ -340,10 +341,16 @@ final class Deadlines {
       return blind.causesOfPostponed(deadlineNanos);
     }
     long dueNanos = clients.lastArrivalNanos(row) + clients.intervalNanos(row);
-    return blind.causesSince(
-        clients.is(row, RowFlags.CLOSED)
-            ? earlier(dueNanos, clients.silenceState(row).closedNanos)
-            : dueNanos);
+    List<BlindCause> causes =
+        blind.causesSince(
+            clients.is(row, RowFlags.CLOSED)
+                ? earlier(dueNanos, clients.silenceState(row).closedNanos)
+                : dueNanos);
+    // A takeover gets all the time since the last beat, in which the last owner lacked the broker
+    // too.
+    return causes.contains(BlindCause.BROKER_AWAY)
+        ? causes.stream().sorted(comparing(BlindCause.TAKEOVER::equals)).toList()
+        : causes;
   }
 
   /** Returns whether a client's DEAD has been waiting so long that people must be told. */

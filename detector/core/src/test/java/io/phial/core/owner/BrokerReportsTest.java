@@ -12,6 +12,7 @@ import static io.phial.core.owner.ClusterFixture.udp;
 import static io.phial.core.report.Reply.APPLIED;
 import static io.phial.core.report.Reply.Status.REPLACED;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.phial.Verdict;
 import io.phial.core.blind.BlindCause;
@@ -23,6 +24,7 @@ import io.phial.core.shard.Shard;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.IntervalPreferences;
 import io.phial.core.spec.Schedule;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -181,6 +183,23 @@ class BrokerReportsTest {
     assertThat(shard.blindness(f.now))
         .extracting(ProlongedBlindness::cause)
         .containsExactly(BlindCause.BROKER_AWAY);
+  }
+
+  @Test
+  void shouldBlameOnlyTheBrokerIfANodeRestartsWhileThatIsAway() {
+    f.n3.request(MESSAGE);
+    List.of(f.n1, f.n2, f.n3).forEach(node -> node.owner.shard().broker().enable(f.now));
+    f.pass(200_000);
+    f.n1.checkpoint();
+    Shard shard = f.start("n1").owner.shard();
+    shard.broker().enable(f.now);
+    f.gossip();
+    f.adopt(f.view.withEpoch(f.view.epoch() + 1));
+    f.pass(120_000);
+
+    assertThat(shard.blindness(f.now))
+        .extracting(ProlongedBlindness::cause, ProlongedBlindness::postponed)
+        .containsExactly(tuple(BlindCause.BROKER_AWAY, 1));
   }
 
   private Shard joinAfterAMinute() {
