@@ -1,5 +1,7 @@
 package io.phial.node.availability;
 
+import io.phial.common.Nanos;
+import io.phial.core.blind.BlindPeriods;
 import io.phial.node.database.HistoryReader.Step;
 import io.phial.node.database.HistoryReader.Timeline;
 import java.util.ArrayList;
@@ -203,7 +205,8 @@ public record Availability(
       if (!isDatedLater && !isRepeat) {
         // No verdict reaches back beyond the one before, even if a wall clock is behind.
         long earliestMillis = last == null ? Long.MIN_VALUE : last.getKey();
-        long knownMillis = knownUntilMillis(step, steps.subList(i + 1, steps.size()));
+        boolean wasUp = last != null && last.getValue() == State.UP;
+        long knownMillis = knownUntilMillis(step, wasUp, steps.subList(i + 1, steps.size()));
         if (knownMillis != 0) {
           states.put(Math.max(earliestMillis, Math.min(knownMillis, sinceMillis)), State.UNKNOWN);
         }
@@ -242,9 +245,10 @@ public record Availability(
 
   /**
    * Returns until when the verdict before a step is known to have held, or 0. A node that never
-   * heard the client cannot say, but one that repeats its DEAD can.
+   * heard the client cannot say, but one that repeats its DEAD can. Otherwise the client may have
+   * been down for as long as its last owner could have kept that to itself.
    */
-  private static long knownUntilMillis(Step step, List<Step> later) {
+  private static long knownUntilMillis(Step step, boolean wasUp, List<Step> later) {
     if (!step.verdict().equals("DEAD")
         || !step.before().equals("UNKNOWN")
         || step.sinceMillis() != 0) {
@@ -255,7 +259,7 @@ public record Availability(
         .findFirst()
         .filter(it -> it.verdict().equals("DEAD"))
         .map(it -> it.knownUntilMillis() == 0 ? it.sinceMillis() : it.knownUntilMillis())
-        .orElse(0L);
+        .orElse(wasUp ? step.atMillis() - BlindPeriods.ALERT_PROMISE_NANOS / Nanos.MILLI : 0);
   }
 
   /**

@@ -116,6 +116,18 @@ class AvailabilityTest {
   }
 
   @Test
+  void shouldNotCountAClientAsUpIfNoOtherNodeSaysWhenItFellSilent() {
+    assertThat(of(NONE, "10 ALIVE", "50 UNKNOWN>DEAD", "80 DEAD>ALIVE"))
+        .isEqualTo(new Shares(20, 30, 0, 50, 1, 0.4));
+  }
+
+  @Test
+  void shouldDoubtOnlyTheLastMinuteBeforeANodeThatNeverHeardAClientMissesIt() {
+    assertThat(of(NONE, "0 ALIVE", "60070 UNKNOWN>DEAD"))
+        .isEqualTo(new Shares(70, 0, 0, 30, 0, 1.0));
+  }
+
+  @Test
   void shouldDateAnOutageFromBeforeANewOwnerListedTheClient() {
     assertThat(of(NONE, "0 ALIVE", "30 SUSPECT", "31 UNKNOWN>ALIVE", "40 DEAD 0 20", "60 ALIVE"))
         .isEqualTo(new Shares(60, 40, 0, 0, 1, 0.6));
