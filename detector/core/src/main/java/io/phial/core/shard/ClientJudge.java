@@ -183,10 +183,21 @@ final class ClientJudge {
     boolean wasUnheard = clients.is(row, RowFlags.UNHEARD);
     clients.set(row, RowFlags.CLOSED | RowFlags.UNHEARD, false);
     clients.clearSilenceState(row);
-    if (before != null && before.isReturning && blind.isAnyAfter(clock.nowNanos())) {
-      // It may not have got this node's answer, and go on looking for the restarted cluster.
-      clients.silenceState(row).isReturning = true;
-      clients.silenceState(row).backNanos = wasUnheard ? clock.nowNanos() : before.backNanos;
+    if (before == null) {
+      return;
+    }
+    long nowNanos = clock.nowNanos();
+    if (wasUnheard) {
+      before.backNanos = nowNanos;
+      before.unwatchedNanos = before.period == null ? 0 : nowNanos - before.period.fromNanos();
+    }
+    // It may not have got this node's answer, and go on looking for the restarted cluster.
+    boolean isReturning = before.isReturning && blind.isAnyAfter(nowNanos);
+    if (isReturning || before.isJustBack(nowNanos)) {
+      SilenceState after = clients.silenceState(row);
+      after.isReturning = isReturning;
+      after.backNanos = before.backNanos;
+      after.unwatchedNanos = before.unwatchedNanos;
     }
   }
 
@@ -629,7 +640,8 @@ final class ClientJudge {
       long sinceNanos = nowNanos - checks.passingNanos(row);
       return new Onset(
           probe == null || to == Verdict.LEFT
-              ? Nanos.earlier(sinceNanos, blindSinceNanos(row, nowNanos))
+              ? Nanos.earlier(
+                  sinceNanos, beforeReturnNanos(row, blindSinceNanos(row, nowNanos), nowNanos))
               : nowNanos - probe.gapNanos,
           sinceNanos);
     } else if (to == Verdict.UNKNOWN && !isJob(row) && !verdict(row).isOver()) {
@@ -644,7 +656,7 @@ final class ClientJudge {
       missedNanos = Nanos.earlier(missedNanos, clients.silenceState(row).closedNanos);
     } else if (missedNanos == nowNanos) {
       // It has reported its failure, and may have tried to for as long as this node was blind.
-      return new Onset(blind.startBefore(nowNanos), nowNanos);
+      return new Onset(beforeReturnNanos(row, blind.startBefore(nowNanos), nowNanos), nowNanos);
     }
     // A beat that was due while this node was blind may have come.
     long seenNanos = deadlines.blindTime(row).withoutMassFailures().firstSeen(missedNanos);
@@ -659,6 +671,17 @@ final class ClientJudge {
       seenNanos = Nanos.later(seenNanos, unseenNanos);
     }
     return new Onset(knownUntilNanos(row, missedNanos), Nanos.earlier(nowNanos, seenNanos));
+  }
+
+  /**
+   * Returns an instant, or that of the client's record if it has only just found this node. It may
+   * have been trying to report since then, which is longer than this node was blind.
+   */
+  private long beforeReturnNanos(int row, long nanos, long nowNanos) {
+    SilenceState silence = clients.silenceStateIfAny(row);
+    return silence != null && silence.isJustBack(nowNanos)
+        ? Nanos.earlier(nanos, silence.backNanos - silence.unwatchedNanos)
+        : nanos;
   }
 
   /** A service counts as up until its first missed beat, unless its last one may have waited. */

@@ -1,6 +1,7 @@
 package io.phial.core.shard;
 
 import io.phial.core.blind.BlindPeriod;
+import io.phial.core.blind.BlindPeriods;
 import org.jspecify.annotations.Nullable;
 
 /** What a shard knows about one client's present silence, besides its last beat. Few have one. */
@@ -43,11 +44,22 @@ final class SilenceState {
   /** Whether it comes from a record, and may still be looking for a node. */
   boolean isReturning;
 
-  /** When it was first heard again. Valid while it is returning and has been heard. */
+  /**
+   * When it was first heard again. Valid once it has been heard, while it is returning or just
+   * back.
+   */
   long backNanos;
+
+  /** For how long nobody had watched it by then. 0 until it has been heard. */
+  long unwatchedNanos;
 
   /** Whether its verdict had waited for too long at its last owner. */
   boolean wasPostponed;
+
+  /** Returns whether its first reports after an unwatched time are still arriving. */
+  boolean isJustBack(long nowNanos) {
+    return unwatchedNanos > 0 && nowNanos - backNanos <= BlindPeriods.LATE_NANOS;
+  }
 
   void onWaited(long arrivalNanos, long nanos) {
     waitedNanos = Math.max(nanos, waitedNanos(arrivalNanos));

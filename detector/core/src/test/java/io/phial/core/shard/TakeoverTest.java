@@ -63,6 +63,41 @@ class TakeoverTest {
     assertThat(f.last().onset().knownUntilNanos()).isLessThan(readNanos - 8 * SECOND);
   }
 
+  /** Returns the row of a client whose record is 5 s old, and which comes back 4 s later. */
+  private int comeBack(ClientRecord record) {
+    int row = f.shard.restore(record, 5 * SECOND, f.now, 1_005_000);
+    f.pass(4 * SECOND);
+    f.shard.onBeat(row, -1, f.now);
+    return row;
+  }
+
+  @Test
+  void shouldNotVouchForAClientThatComesBackOnlyToReportItsFailure() {
+    int row = comeBack(recordAfter(ShardFixture.udp("a", 77), 100));
+    f.shard.onBeat(row, -1, f.now);
+    f.shard.onGone(row, "", f.now);
+    assertThat(f.last().to()).isEqualTo(DEAD);
+    assertThat(f.last().onset().knownUntilNanos()).isLessThanOrEqualTo(f.now - 9 * SECOND);
+  }
+
+  @Test
+  void shouldVouchForAClientThatFailsSomeTimeAfterItHasComeBack() {
+    int row = comeBack(recordAfter(ShardFixture.udp("a", 77), 100));
+    f.pass(SECOND);
+    f.shard.onBeat(row, -1, f.now);
+    f.shard.onGone(row, "", f.now);
+    assertThat(f.last().onset().knownUntilNanos()).isEqualTo(f.now);
+  }
+
+  @Test
+  void shouldNotVouchForASuspectBetweenItsRecordAndItsReturn() {
+    int row = old.register(ShardFixture.udp("a", 77));
+    old.shard.onClosed(row, old.now);
+    comeBack(old.shard.record(row, "n1", old.now, 1_000_000));
+    assertThat(f.last().from()).isEqualTo(SUSPECT);
+    assertThat(f.last().onset().knownUntilNanos()).isEqualTo(f.now - 9 * SECOND);
+  }
+
   @Test
   void shouldSpreadTheTimesToReturnEvenly() {
     long[] tenths = new long[10];
