@@ -109,7 +109,8 @@ final class AllowedLosses {
 
   /**
    * Returns the times in which a client was DEAD while a partition lasted, and may have reached the
-   * other side. An earlier DEAD or LEFT counts if that side could not keep the client's return.
+   * other side. An earlier DEAD or LEFT counts if that side could not keep the client's return, or
+   * was away and took that return for no news.
    */
   static List<ExpectedAlerts.Period> deadBeyondPartition(
       History history, String id, long endMillis) {
@@ -129,7 +130,9 @@ final class AllowedLosses {
                       ? dead.isPartial()
                           || Story.isWithMinority(id)
                           || hasLeftBefore(history, id, it)
-                      : Story.isWithMinority(id) && restartsBehind(history, it))
+                      : Story.isWithMinority(id)
+                          ? restartsBehind(history, it)
+                          : hasLeftBefore(history, id, it))
           .map(
               it ->
                   new ExpectedAlerts.Period(
