@@ -408,7 +408,9 @@ final class ClientJudge {
       return false;
     } else if (isJob(row)) {
       long lastNanos = Objects.requireNonNull(clients.jobs().of(row)).lastNanos();
-      return blind.isInMinority() || blind.hasNodeGoneAfter(lastNanos);
+      return blind.isInMinority()
+          || blind.hasNodeGoneAfter(lastNanos)
+          || blind.mayHaveWaitedForTakeover(lastNanos);
     } else if (clients.is(row, RowFlags.UNHEARD)) {
       return true;
     }

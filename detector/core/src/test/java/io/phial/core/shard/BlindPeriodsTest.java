@@ -381,16 +381,21 @@ class BlindPeriodsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0, true", "2, false"})
-  void shouldNotTakeAReportThatWaitedForATakeoverAsProofOfReach(int seconds, boolean isPartial) {
-    int row = timeout(10);
+  @CsvSource({"false, 0, true", "false, 2, false", "true, 0, true", "true, 2, false"})
+  void shouldNotTakeAReportThatWaitedForATakeoverAsProofOfReach(
+      boolean isJob, int seconds, boolean isPartial) {
+    int row = isJob ? job(6, 4) : timeout(10);
     f.shard.blind().nodesAway(Set.of("n2"));
     f.shard.blind().onNodeLost(f.now);
     f.shard.blind().loading(true, false, f.now);
     f.pass(4 * SECOND);
     f.shard.blind().loading(false, false, f.now);
     f.pass(seconds * SECOND);
-    f.shard.onBeat(row, -1, f.now);
+    if (isJob) {
+      f.shard.runs().onSuccess(row, f.now, f.now);
+    } else {
+      f.shard.onBeat(row, -1, f.now);
+    }
     assertDeadIn(row, 10);
     assertThat(f.shard.mayBePartitioned(row)).isEqualTo(isPartial);
   }
