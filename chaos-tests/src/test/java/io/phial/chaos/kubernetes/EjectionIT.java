@@ -114,6 +114,7 @@ class EjectionIT {
   @BeforeAll
   void install(@TempDir Path dir) throws Exception {
     cluster = new TestCluster(dir);
+    cluster.assumeInjection();
     cluster.startChat();
     cluster.install(VALUES);
     deploy("web", "phial.io/eject: 'true', phial.io/agent-port: '7171'");

@@ -2,7 +2,6 @@ package io.phial.chaos.kubernetes;
 
 import static io.phial.chaos.kubernetes.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Files;
@@ -29,9 +28,7 @@ class SidecarIT {
   @BeforeAll
   void install(@TempDir Path dir) throws Exception {
     cluster = new TestCluster(dir);
-    assumeTrue(
-        cluster.kubectl("api-resources").contains("MutatingAdmissionPolicy"),
-        "the cluster has no MutatingAdmissionPolicy");
+    cluster.assumeInjection();
     cluster.kubectl("label nodes -l !" + ZONE, ZONE + "=phial-test");
     cluster.install(VALUES);
     awaitCa();
