@@ -461,9 +461,11 @@ public final class Owner {
   }
 
   private void date(Delivery delivery, int row, long nowNanos) {
-    if (isNamedService(row)
-        && (shard.versions().hasNewBeat(row) || precedence.isLast(shard.id(row), delivery))) {
-      shard.versions().onReport(row, clockAt(delivery.earliestNanos(), nowNanos));
+    boolean isDurable = isNamedService(row) && precedence.isLast(shard.id(row), delivery);
+    if (isDurable || (isNamedService(row) && shard.versions().hasNewBeat(row))) {
+      // Another owner may have dated the beat just before it by its arrival, which is a bit later.
+      long atNanos = delivery.earliestNanos() + (isDurable ? ReportPrecedence.LATE_NANOS : 0);
+      shard.versions().onReport(row, clockAt(Nanos.earlier(atNanos, nowNanos), nowNanos));
       shard.onLastBeatWaited(row, delivery.earliestNanos(), nowNanos);
     }
   }

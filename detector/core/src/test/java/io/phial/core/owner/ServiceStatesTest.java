@@ -46,6 +46,19 @@ class ServiceStatesTest {
         udp(incarnation), "n2", verdict, f.n1.epochMillisAt(f.now), new byte[0]);
   }
 
+  /** A client sends a beat and an announcement together, and they reach different owners. */
+  @ParameterizedTest
+  @CsvSource({"895, ALIVE", "500, DEAD"})
+  void shouldKeepALateAnnouncementAfterTheBeatThatCameWithIt(long beatAgoMillis, Verdict end) {
+    f.n1.request(http(udp(1)));
+    ClientRecord beating = f.records.get(ID);
+    f.pass(1_000);
+    f.n1.request(http(udp(1), 3_600_000), 900 * MILLI);
+    f.receive(beating, beatAgoMillis);
+    f.pass(60_000);
+    assertThat(f.verdict()).isEqualTo(end);
+  }
+
   @Test
   void shouldPreferAGoodbyeToALaterDeathFromOlderEvidence() {
     f.n3.request(http(udp(1)));
