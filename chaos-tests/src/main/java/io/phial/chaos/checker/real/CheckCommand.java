@@ -296,7 +296,7 @@ public final class CheckCommand implements Callable<Integer> {
     if (traced != null) {
       check(
           script(seed).clientNames().contains(traced),
-          "--trace must be the whole id of a client, such as g1/c5, was " + traced);
+          "--trace needs the whole id of a client, and this seed has no client " + traced);
       run.trace(traced, out::println);
     }
     Result result = run.play().demanding(namedFaults());
