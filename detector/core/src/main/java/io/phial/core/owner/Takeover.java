@@ -48,9 +48,6 @@ public final class Takeover {
   /** A shorter time without a view needs no alert, and must not delay the verdicts after it. */
   private static final long NO_VIEW_NANOS_MAX = BlindPeriods.ALERT_AFTER_NANOS;
 
-  /** Twice the time after which other nodes take the slots of one that lacks their view. */
-  private static final long OUTDATED_NANOS_MAX = 30 * SECOND;
-
   private static final long RETRY_NANOS = 500 * MILLI;
   private static final int RECORDS_PER_TASK = 256;
 
@@ -166,12 +163,6 @@ public final class Takeover {
   /** When this node last had a view, or had yet to get its first. */
   private long viewNanos;
 
-  /** When no other node last had a newer view. */
-  private long currentNanos;
-
-  /** Whether this node has dropped the clients of its view, because that is outdated. */
-  private boolean isSetAside;
-
   private long releasedEpoch = -1;
 
   /**
@@ -191,8 +182,6 @@ public final class Takeover {
   public void onView(View next, long nowNanos) {
     View before = view;
     view = next;
-    isSetAside = false;
-    currentNanos = nowNanos;
     BitSet now = new BitSet();
     IntStream.range(0, Slots.COUNT)
         .filter(slot -> next.owner(slot).id().equals(selfId))
@@ -347,7 +336,6 @@ public final class Takeover {
 
   /** Starts the reads that are due. Call it after each {@link Router#flush}. */
   public void onTick(long nowNanos) {
-    followOutdatedView(nowNanos);
     viewNanos = view != null || releasedEpoch < 0 ? nowNanos : viewNanos;
     if (!router.isViewOutdated(nowNanos) && nowNanos - viewNanos < NO_VIEW_NANOS_MAX) {
       blindAtNanos = nowNanos;
@@ -377,23 +365,6 @@ public final class Takeover {
             actions.read(number, (BitSet) load.slots.clone(), load.isFirst);
           }
         });
-  }
-
-  /**
-   * The others take the slots of a node that stays behind. It must drop those clients before its
-   * alert names them as overdue, and load them again if the newer view is lost.
-   */
-  private void followOutdatedView(long nowNanos) {
-    if (!router.isViewOutdated(nowNanos)) {
-      currentNanos = nowNanos;
-      if (isSetAside && view != null) {
-        onView(view, nowNanos);
-      }
-    } else if (view != null && nowNanos - currentNanos >= OUTDATED_NANOS_MAX) {
-      release(owned);
-      owned = new BitSet();
-      isSetAside = true;
-    }
   }
 
   /** Returns whether no slot waits for its records. */

@@ -127,24 +127,6 @@ class HeldVerdictsTest {
   }
 
   @Test
-  void shouldNotNameTheClientsThatOtherNodesJudgeUnderANewerView() {
-    f.n3.request(http(udp(1)));
-    f.adopt(f.next("n2", "n3"), f.n1);
-    f.everySecond(120, () -> f.n3.request(http(udp(1))));
-
-    assertThat(f.n1.owner.shard().blindness(f.now))
-        .extracting(ProlongedBlindness::cause, ProlongedBlindness::overdue)
-        .containsExactly(tuple(BlindCause.TAKEOVER, List.of()));
-
-    for (var other : List.of(f.n2, f.n3)) {
-      other.takeover.releaseAll();
-      other.router.onOwnDeath(f.now);
-    }
-    f.pass(60_000);
-    assertThat(f.n1.verdict(ID)).isEqualTo(DEAD);
-  }
-
-  @Test
   void shouldKnowWhichNodesHaveAnOlderViewOrNone() {
     f.pass(2_000);
     long epoch = f.view.epoch();
