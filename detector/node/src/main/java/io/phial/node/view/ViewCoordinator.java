@@ -64,6 +64,9 @@ public final class ViewCoordinator extends VerticleBase {
    */
   private static final long BEHIND_NANOS = REJOIN_NANOS + STAND_IN_NANOS;
 
+  /** A lead in epochs that a smaller view store does not make up with its next few views. */
+  private static final long LEAD_EPOCHS = 16;
+
   /** Number of batches in which a leaving node hands over its slots. */
   private static final int DRAIN_STEPS = 4;
 
@@ -123,6 +126,9 @@ public final class ViewCoordinator extends VerticleBase {
   /** The view store's members at the last read. A merge can change the view but not its epoch. */
   private Set<String> storeMembers = Set.of();
 
+  /** When this node's view was last no older than {@link #rivalEpoch}. */
+  private long unrivalledNanos;
+
   private long unheardSinceNanos;
   private boolean overdue;
   private long overdueSinceNanos;
@@ -155,6 +161,7 @@ public final class ViewCoordinator extends VerticleBase {
     this.listener = listener;
     this.clock = clock;
     readNanos = clock.getAsLong() - READ_NANOS;
+    unrivalledNanos = clock.getAsLong();
   }
 
   @Override
@@ -197,6 +204,7 @@ public final class ViewCoordinator extends VerticleBase {
     peerEpochs.keySet().stream()
         .filter(this::isBehind)
         .forEach(node -> behindSinceNanos.putIfAbsent(node, now));
+    unrivalledNanos = rivalEpoch() > slotOwners.epoch() ? unrivalledNanos : now;
     slotOwners.hasOutsiders(gossip.get().ids(PeerState.ALIVE).stream().anyMatch(this::isOutsider));
     if (slotOwners.isOwnSide() && slotOwners.hasMissedViews() && gossip.get().rosterMajority()) {
       // The others may not have heard of its return, so they need not declare it dead again.
@@ -492,7 +500,9 @@ public final class ViewCoordinator extends VerticleBase {
     View current = isUnconfirmed ? stored : slotOwners.view();
     List<NodeInfo> wanted = wanted(now.members(), current);
     // Also update a view store that lost its data or was merged from a minority.
-    boolean known = current != null && storedEpoch >= current.epoch();
+    boolean isOutranked =
+        clock.getAsLong() - unrivalledNanos >= REJOIN_NANOS && rivalEpoch() > slotOwners.epoch();
+    boolean known = current != null && storedEpoch >= current.epoch() && !isOutranked;
     if (wanted.isEmpty() || (known && wanted.equals(Objects.requireNonNull(current).nodes()))) {
       overdue = false;
       return;
@@ -506,7 +516,25 @@ public final class ViewCoordinator extends VerticleBase {
     if (clock.getAsLong() - overdueSinceNanos < rank * STAND_IN_NANOS) {
       return;
     }
-    write(Placement.compute(wanted, current).withFormatLevel(slotOwners.formatLevel()));
+    View next = Placement.compute(wanted, current).withFormatLevel(slotOwners.formatLevel());
+    write(isOutranked ? next.withEpoch(Math.max(next.epoch(), rivalEpoch() + LEAD_EPOCHS)) : next);
+  }
+
+  /**
+   * Returns the highest epoch outside this view store if that has most live nodes, and otherwise 0.
+   * A node that Hazelcast has dropped writes views of its own. If those won, the node that has the
+   * fewest reports would judge all clients.
+   */
+  private long rivalEpoch() {
+    Set<String> living = living(gossip.get());
+    if (2 * living.stream().filter(store.memberIds()::contains).count() <= living.size()) {
+      return 0;
+    }
+    return living.stream()
+        .filter(this::isOutsideStore)
+        .mapToLong(node -> peerEpochs.getOrDefault(node, 0L))
+        .max()
+        .orElse(0);
   }
 
   /** True if the view store is empty, and no other one seems to have a view either. */

@@ -179,6 +179,25 @@ class ViewCoordinatorTest {
     assertThat(slots.isPartial(gossip, false)).isEqualTo(writes == 0);
   }
 
+  @ParameterizedTest
+  @CsvSource({"n1 n2, true", "n1, false", "n1 n2 n3, false"})
+  void shouldOutrankTheViewOfANodeOutsideTheViewStoreOfMostNodes(String inStore, boolean writes) {
+    store.view = ShardsFixture.view("n1", "n2", "n3");
+    store.memberIds = Set.of(inStore.split(" ", -1));
+    gossip =
+        sees(
+            member("n1", PeerState.ALIVE),
+            member("n2", PeerState.ALIVE),
+            member("n3", PeerState.ALIVE));
+    var viewCoordinator =
+        new ViewCoordinator(
+            new SlotOwners("n1"), store, () -> gossip, knows(Map.of("n3", 7L)), () -> nowNanos);
+    IntStream.range(0, 9).forEach(second -> pass(viewCoordinator));
+    assertThat(store.written).isEmpty();
+    IntStream.range(0, 5).forEach(second -> pass(viewCoordinator));
+    assertThat(store.written).hasSize(writes ? 1 : 0).allMatch(view -> view.epoch() > 8);
+  }
+
   @Test
   void shouldMoveTheSlotsOfANodeThatIsBackBeforeTheViewStoreAnswers() {
     store.view = ShardsFixture.view("n1", "n2");
