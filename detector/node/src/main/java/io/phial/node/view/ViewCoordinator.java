@@ -616,8 +616,9 @@ public final class ViewCoordinator extends VerticleBase {
         deadNanos.containsKey(node)
             || (sinceNanos != null && clock.getAsLong() - sinceNanos >= BEHIND_NANOS);
     // Without a wait, or coordinators that began theirs at other times would undo each other's
-    // views.
-    boolean staysOut = isOutsider(node) && (isBehind(node) || !peerEpochs.containsKey(node));
+    // views. A node that is ahead gets no slots either: it lacks the clients that only this one
+    // has.
+    boolean staysOut = isOutsider(node) && peerEpochs.getOrDefault(node, -1L) != usedEpoch();
     return staysOut || (lacksView && isOutsideStore(node));
   }
 

@@ -160,7 +160,7 @@ class ViewCoordinatorTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"n2, 1, 0", "n3, 0, 0", "n3, 1, 1"})
+  @CsvSource({"n2, 1, 0", "n3, 0, 0", "n3, 1, 1", "n3, 2, 0"})
   void shouldAddANodeOutsideTheViewStoreOnlyIfItKeepsUp(String known, long epoch, int writes) {
     store.view = ShardsFixture.view("n1", "n2");
     store.memberIds = Set.of("n1", "n2");
