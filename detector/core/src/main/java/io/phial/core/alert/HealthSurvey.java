@@ -232,7 +232,10 @@ public record HealthSurvey(
     }
     answers.forEach(answer -> conditions.addAll(answer.machines));
     problems().forEach((node, own) -> addProblems(node, own, silentAtOthers, conditions));
-    clients.blindness().forEach(one -> conditions.add(blind(one)));
+    clients.blindness().stream()
+        .filter(one -> !isHealed(one))
+        .map(this::blind)
+        .forEach(conditions::add);
     Set<String> wellNodes = new HashSet<>();
     for (PeerStatus node : nodes) {
       PeerState state = node.state();
@@ -540,6 +543,16 @@ public record HealthSurvey(
     return ("cannot tell whether " + cause.affected() + " are alive, because ")
         + (blind.endedAgoMillis() == 0 ? cause.presentText() : cause.text())
         + (blind.postponed() == 0 ? "" : "; " + some + " overdue");
+  }
+
+  /**
+   * A node that is back from a partition gives its clients some more time. Unless a verdict waits
+   * for that, an alert would page somebody just as the trouble has ended.
+   */
+  private boolean isHealed(ProlongedBlindness blind) {
+    return blind.cause() == BlindCause.PARTITION
+        && blind.postponed() == 0
+        && coverage != Coverage.MINORITY;
   }
 
   /** A shard reports a cause only once it has lasted. But a clock may be about to jump back. */

@@ -172,6 +172,15 @@ class HealthSurveyTest {
     assertThat(table.alerts()).map(Alert::ending).containsExactly(Alert.Ending.NODE_LOST);
   }
 
+  @ParameterizedTest
+  @CsvSource({"MINORITY, 0, 1", "PARTIAL, 0, 0", "WHOLE, 0, 0", "WHOLE, 1, 1"})
+  void shouldAlertAboutAHealedPartitionOnlyIfAVerdictStillWaits(
+      Coverage coverage, int postponed, int alerts) {
+    var cut = new ProlongedBlindness(BlindCause.PARTITION, postponed, true, 600_000, 0, List.of());
+    assertThat(survey(coverage, List.of(), blind("n2", cut)).present(List.of()).conditions())
+        .hasSize(alerts);
+  }
+
   @Test
   void shouldKeepTheTimesOfACauseAcrossTakeovers() {
     var away = new ProlongedBlindness(BlindCause.BROKER_AWAY, 0, true, 45_000, 0, List.of());
