@@ -68,7 +68,7 @@ class BrokenCoreTest {
           counts those that left | health/Health | LEFT(Level.WELL, false) | LEFT(Level.WELL, true) | 1 | --clients services,groups --gap 4s --faults none | groups
           ignores blind time | shard/Deadlines | verdict == Verdict.DEAD ? blind : blind.withoutMassFailures() | none | 1 | --clients steady,devices --faults freeze,broker-away | accuracy
           gives no grace after a takeover | shard/Deadlines | add(row, own); | {} | 3 | --clients steady --faults freeze,kill,stop-all | accuracy
-          never alerts about blind time | alert/HealthSurvey | conditions.add(blind(one)) | {} | 1 | --clients devices --faults broker-down | promise
+          never alerts about blind time | alert/HealthSurvey | !isHealed(one) | false | 1 | --clients devices --faults broker-down | promise
           alerts only about long blind periods | shard/Shard | 'postponed > 0 || isOngoing' | isOngoing | 55 | --clients devices --faults broker-flaps | promise
           takes the dead for well | health/Health | DEAD(Level.FAILING, false), | DEAD(Level.WELL, false), | 1 | --clients services --gap 8s --faults none | delivery
           acknowledges before any disk has it | replication/ReplicatedStore | return request.durable().future(); | return Future.succeededFuture(); | 1 | --clients operators --gap 4s --faults full-disk | durability
