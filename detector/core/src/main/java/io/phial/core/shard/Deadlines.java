@@ -346,8 +346,7 @@ final class Deadlines {
             clients.is(row, RowFlags.CLOSED)
                 ? earlier(dueNanos, clients.silenceState(row).closedNanos)
                 : dueNanos);
-    // A takeover gets all the time since the last beat, in which the last owner lacked the broker
-    // too.
+    // A takeover's period reaches back to the last beat, so it would always outweigh the broker's.
     return causes.contains(BlindCause.BROKER_AWAY)
         ? causes.stream().sorted(comparing(BlindCause.TAKEOVER::equals)).toList()
         : causes;

@@ -64,7 +64,7 @@ public final class ViewCoordinator extends VerticleBase {
    */
   private static final long BEHIND_NANOS = REJOIN_NANOS + STAND_IN_NANOS;
 
-  /** A lead in epochs that a smaller view store does not make up with its next few views. */
+  /** How far the epoch jumps past a rival's, so that the rival's next views stay behind. */
   private static final long LEAD_EPOCHS = 16;
 
   /** Number of batches in which a leaving node hands over its slots. */
@@ -126,7 +126,7 @@ public final class ViewCoordinator extends VerticleBase {
   /** The view store's members at the last read. A merge can change the view but not its epoch. */
   private Set<String> storeMembers = Set.of();
 
-  /** When this node's view was last no older than {@link #rivalEpoch}. */
+  /** The last time at which no {@linkplain #rivalEpoch rival} had a higher epoch. */
   private long unrivalledNanos;
 
   private long unheardSinceNanos;
@@ -521,9 +521,9 @@ public final class ViewCoordinator extends VerticleBase {
   }
 
   /**
-   * Returns the highest epoch outside this view store if that has most live nodes, and otherwise 0.
-   * A node that Hazelcast has dropped writes views of its own. If those won, the node that has the
-   * fewest reports would judge all clients.
+   * Returns the highest epoch of a live node outside this view store, or 0 if most live nodes are
+   * not in this store. A node that Hazelcast has dropped writes views of its own. If those won, the
+   * node that has the fewest reports would judge all clients.
    */
   private long rivalEpoch() {
     Set<String> living = living(gossip.get());
@@ -615,9 +615,8 @@ public final class ViewCoordinator extends VerticleBase {
     boolean lacksView =
         deadNanos.containsKey(node)
             || (sinceNanos != null && clock.getAsLong() - sinceNanos >= BEHIND_NANOS);
-    // Without a wait, or coordinators that began theirs at other times would undo each other's
-    // views. A node that is ahead gets no slots either: it lacks the clients that only this one
-    // has.
+    // An outsider stays out at once, or coordinators would undo each other's views. That also holds
+    // if its view is newer, because it cannot fetch the clients that only this node has.
     boolean staysOut = isOutsider(node) && peerEpochs.getOrDefault(node, -1L) != usedEpoch();
     return staysOut || (lacksView && isOutsideStore(node));
   }
