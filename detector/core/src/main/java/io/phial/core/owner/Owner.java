@@ -1218,9 +1218,10 @@ public final class Owner {
     } else if (lead > 0
         && stored != null
         && !stored.isOver()
+        && shard.verdict(row) == Verdict.LEFT
         && reports.connections.isEndOfSameIncarnation(row, stored.spec(), nowNanos)) {
-      // An incarnation ends after its beats, even if this node has started with a clock that is
-      // behind.
+      // An incarnation says goodbye after its beats, even if this node has started with a clock
+      // that is behind. But it can go on after a failure.
       shard.versions().onReport(row, actions.clockAt(nowNanos));
       changed.add(state.id());
       return false;

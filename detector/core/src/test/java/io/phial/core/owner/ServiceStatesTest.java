@@ -29,6 +29,7 @@ import io.phial.core.record.ServiceTiming;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
 import java.util.Map;
@@ -57,6 +58,18 @@ class ServiceStatesTest {
     f.receive(beating, beatAgoMillis);
     f.pass(60_000);
     assertThat(f.verdict()).isEqualTo(end);
+  }
+
+  /** An agent passes its check again at another node. Only a goodbye ends an incarnation. */
+  @ParameterizedTest
+  @CsvSource({"true, ALIVE", "false, LEFT"})
+  void shouldLetALaterBeatOfTheSameIncarnationUndoOnlyAFailure(boolean isFailure, Verdict end) {
+    f.n1.request(http(udp(1)));
+    var from = new Sender.Named(ID);
+    f.n1.request(isFailure ? new Report.Failure(from, "") : new Report.Goodbye(from, ""));
+    f.pass(20_000);
+    f.receive(record(1, ALIVE), 0);
+    assertThat(f.records.get(ID).verdict()).isEqualTo(end);
   }
 
   @Test
