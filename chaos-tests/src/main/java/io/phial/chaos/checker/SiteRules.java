@@ -44,7 +44,8 @@ final class SiteRules {
     List<Check> checks = new ArrayList<>();
     for (Call call : history.calls(site.id())) {
       int last = checks.size() - 1;
-      if (last < 0 || call.atMillis() - checks.get(last).atMillis > site.intervalMillis() * 3 / 4) {
+      // Witnesses call within the timeout, and a check can be a quarter of an interval late.
+      if (last < 0 || call.atMillis() - checks.get(last).atMillis > site.intervalMillis() * 2 / 3) {
         checks.add(new Check(call.atMillis(), call.hasFailed(), true));
       } else {
         Check first = checks.get(last);

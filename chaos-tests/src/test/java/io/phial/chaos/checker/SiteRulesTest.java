@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.chaos.checker.Result.Finding;
 import io.phial.chaos.checker.Result.Rule;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -35,6 +36,18 @@ final class SiteRulesTest {
     freeze(4_500, 9_000);
 
     assertThat(SiteRules.mayHaveFailed(history, SITE, 5_000, 15_000)).isEqualTo(isRight);
+  }
+
+  @Test
+  void shouldNotTakeALateCheckAndTheNextForOne() {
+    history.add(SITE);
+    history.add(SITE.id(), new Site.Call(250, false));
+    history.add(SITE.id(), new Site.Call(1_000, true));
+    history.add(SITE.id(), new Site.Call(1_500, true));
+
+    assertThat(SiteRules.checks(history, SITE, 0, 2_000))
+        .map(SiteRules.Check::hasFailed)
+        .containsExactly(false, true);
   }
 
   private void play(String calls) {
