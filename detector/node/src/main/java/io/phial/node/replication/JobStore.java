@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>The fact {@code job} is its record. Only a report moves its clock to the present. So the
  *       latest run supersedes any verdict that another node has drawn from an earlier one, and "has
  *       not run yet" supersedes nothing. Its generation counts how often it was retired.
- *   <li>The fact {@code failure} lasts until a success reaches a node that knows of it, or that has
- *       started since. So if the order of two runs is unknown, the failure wins.
+ *   <li>The fact {@code failure} lasts until a success reaches a node that knows of it, or that
+ *       later finds it clearly older. So if the order of two runs is unknown, the failure wins.
  *   <li>The fact {@code unalerted} lasts from a failed run until an alert has it, even if the next
  *       run succeeds.
  * </ul>
@@ -87,7 +87,7 @@ public final class JobStore {
   /** The jobs that were known, until another node changed them. */
   private final Set<String> outdated = ConcurrentHashMap.newKeySet();
 
-  /** Each job's last success, while this node may lack the failures of others. */
+  /** The last success that this process has saved of each job that is not retired. */
   private final Map<String, Success> successes = new ConcurrentHashMap<>();
 
   private final long retentionMillis;
@@ -112,9 +112,11 @@ public final class JobStore {
                   .distinct()
                   .toList();
           ids.forEach(this::endEarlierFailure);
-          if (!replicatedStore.mayLackStates()) {
-            successes.clear();
-          }
+          rows.stream()
+              .filter(row -> row.isRemoval() && row.text().kind().equals(JOB))
+              .map(row -> row.text().subject())
+              .filter(id -> !contains(id))
+              .forEach(successes::remove);
           if (!ids.isEmpty()) {
             ids.stream().filter(known::containsKey).forEach(outdated::add);
             ids.forEach(known::remove);
@@ -243,7 +245,7 @@ public final class JobStore {
     List<Row> rows = new ArrayList<>();
     JobReport end = reports.stream().filter(JobReport::isEnd).reduce((a, b) -> b).orElse(null);
     boolean isLatest = end != null && clock >= nextClock - step;
-    if (end != null && end.step() == Step.SUCCESS && replicatedStore.mayLackStates()) {
+    if (end != null && end.step() == Step.SUCCESS) {
       long reportClock = clockOfReport(record);
       long waitedMillis = (replicatedStore.clock() - reportClock) / 1_000;
       successes.put(id, new Success(reportClock, replicatedStore.runningMillis() - waitedMillis));
@@ -307,7 +309,7 @@ public final class JobStore {
 
   /**
    * Ends a failure that arrives after the success that followed it. The clocks alone cannot tell
-   * that, because this node may have started with a wrong one. A row's age needs no wall clock.
+   * that, because a node may have started with a wrong one. A row's age needs no wall clock.
    */
   private void endEarlierFailure(String id) {
     Success success = successes.get(id);
@@ -332,7 +334,6 @@ public final class JobStore {
   /** Forgets a job that a full node has dropped. */
   public void remove(String id) {
     known.remove(id);
-    successes.remove(id);
     replicatedStore.remove(FAILURE, id, "");
     replicatedStore.remove(JOB, id, "");
   }

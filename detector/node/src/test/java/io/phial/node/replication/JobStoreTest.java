@@ -110,16 +110,39 @@ final class JobStoreTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"true, ALIVE", "false, DEAD"})
-  void shouldLetASuccessEndAnUnknownFailureOnlyOnceTheNodesHaveMet(boolean haveMet, Verdict end) {
+  @CsvSource({"10000, true, ALIVE", "10000, false, ALIVE", "500, false, DEAD"})
+  void shouldLetASuccessEndAnUnknownFailureThatIsClearlyOlder(
+      long ageMillis, boolean haveMet, Verdict end) {
     List<JobStore> facts = threeNodesWithAJob();
     nodes.get(2).isCutOff = true;
     stores.pass(3_000);
     facts.get(2).save(reported(Verdict.DEAD, 0), run(Step.FAILURE));
-    stores.pass(10_000);
+    stores.pass(ageMillis);
     nodes.get(2).isCutOff = !haveMet;
     facts.get(0).save(reported(Verdict.ALIVE, 0), run(Step.SUCCESS));
     nodes.get(2).isCutOff = false;
+    stores.pass(30_000);
+
+    assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(end);
+  }
+
+  /** Hazelcast has dropped a node that gossip still reaches. */
+  @ParameterizedTest
+  @CsvSource({"true, ALIVE", "false, DEAD"})
+  void shouldOrderTheRunsOfANodeWhoseRowsDidNotArrive(boolean failsFirst, Verdict end) {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.get(2).isOnBus = false;
+    stores.pass(30_000);
+    if (failsFirst) {
+      facts.get(2).save(reported(Verdict.DEAD, 0), run(Step.FAILURE));
+    }
+    stores.pass(30_000);
+    facts.get(0).save(reported(Verdict.ALIVE, 0), run(Step.SUCCESS));
+    stores.pass(30_000);
+    if (!failsFirst) {
+      facts.get(2).save(reported(Verdict.DEAD, 0), run(Step.FAILURE));
+    }
+    nodes.get(2).isOnBus = true;
     stores.pass(30_000);
 
     assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(end);
