@@ -150,11 +150,17 @@ public final class Takeover {
   /** The slots for which states of other nodes have arrived since they were read. */
   private final BitSet outdated = new BitSet();
 
-  /** The running nodes outside the view whose reports were missing when this one took slots. */
+  /**
+   * The running nodes whose reports were missing when this one took slots that they may have had.
+   */
   private final Set<String> stranded = new HashSet<>();
 
   private long strandedSinceNanos;
   private long gainedNanos;
+
+  /** False if this node had no view before it last took slots, so any node may have had them. */
+  private boolean knowsLastOwners;
+
   private BitSet owned = new BitSet();
   private @Nullable View view;
   private long lastLoad;
@@ -197,6 +203,7 @@ public final class Takeover {
       Load load = new Load(gained, nowNanos);
       loads.put(++lastLoad, load);
       gainedNanos = nowNanos;
+      knowsLastOwners = before != null;
       load.outageNanos = outageNanos;
       load.before = before;
       load.awaited.addAll(possibleOwners(gained, before, next));
@@ -325,7 +332,7 @@ public final class Takeover {
     if (current != null && !owned.isEmpty() && nowNanos - gainedNanos < LOAD_NANOS_MAX) {
       strandedSinceNanos = stranded.isEmpty() ? gainedNanos : strandedSinceNanos;
       nodes.stream()
-          .filter(node -> !current.contains(node) && !router.isPausing(node))
+          .filter(node -> !(knowsLastOwners && current.contains(node)) && !router.isPausing(node))
           .forEach(stranded::add);
     }
     if (!stranded.isEmpty()) {

@@ -127,6 +127,22 @@ class HeldVerdictsTest {
   }
 
   @Test
+  void shouldNotJudgeByOldRecordsIfSuchANodeIsInTheFirstViewAfterAStart() {
+    f.n3.request(http(udp(1)));
+    f.n1.isFrozen = true;
+    f.stranded.add("n2");
+    ClusterFixture.Node restarted = f.start("n1");
+    f.adopt(f.view);
+    f.pass(120_000);
+
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+    assertThat(restarted.owner.shard().blindness(f.now))
+        .flatExtracting(ProlongedBlindness::overdue)
+        .extracting(ProlongedBlindness.Overdue::id)
+        .containsExactly(ID);
+  }
+
+  @Test
   void shouldKnowWhichNodesHaveAnOlderViewOrNone() {
     f.pass(2_000);
     long epoch = f.view.epoch();
