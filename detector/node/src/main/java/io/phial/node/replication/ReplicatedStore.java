@@ -214,13 +214,17 @@ public final class ReplicatedStore {
     ticks++;
     // Dropping a removal early costs a node that has missed it only a comparison of all facts.
     if (ticks % 10 == 0 && quota.fullTenant() != null) {
-      replica.expire(runningMillis() - TimeUnit.HOURS.toMillis(1));
+      expire(runningMillis() - TimeUnit.HOURS.toMillis(1));
     } else if (ticks % EXPIRE_TICKS == 1) {
       // Each alert about a new id leaves some removals.
-      replica.expire(
-          runningMillis() - (quota.shareUsed() < 0.1 ? REMOVAL_MILLIS : SHORT_REMOVAL_MILLIS));
+      expire(runningMillis() - (quota.shareUsed() < 0.1 ? REMOVAL_MILLIS : SHORT_REMOVAL_MILLIS));
       disk.removedServices(runningMillis() - SHORT_REMOVAL_MILLIS).onSuccess(replica::expireWithin);
     }
+  }
+
+  private void expire(long bornBeforeMillis) {
+    nodes.keepRemovals(bornBeforeMillis);
+    replica.expire(bornBeforeMillis);
   }
 
   /** Tells other nodes that they must not count on this one. Call it first when the node stops. */
@@ -762,7 +766,7 @@ public final class ReplicatedStore {
    * loop.
    */
   public void dropRemovals() {
-    replica.expire(Long.MAX_VALUE);
+    expire(runningMillis());
     // A node that lacks one of those must fetch all states anew, so they get time to spread.
     disk.removedServices(runningMillis() - SPREAD_MILLIS).onSuccess(replica::expireWithin);
   }

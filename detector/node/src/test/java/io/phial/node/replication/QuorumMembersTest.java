@@ -50,6 +50,20 @@ class QuorumMembersTest {
     }
   }
 
+  /** Gossip lists the node for a day, so its alert would open again. */
+  @Test
+  void shouldRememberThatANodeIsGoneWhenOtherRemovalsAreDropped() {
+    ReplicatedStore store = returned.get(0).replicatedStore;
+    store.remove(QuorumMembers.KIND, "n3", "ann");
+    f.pass(5_000);
+    store.dropRemovals();
+    f.pass(30_000);
+
+    assertThat(returned)
+        .extracting(it -> it.replicatedStore.nodes().whoDeclaredGone("n3"))
+        .containsOnly("ann");
+  }
+
   @Test
   void shouldNotOutvoteThatNodeWithTheHelpOfAnEmptyDisk() {
     Node empty = startEmptyAndCutOff();
