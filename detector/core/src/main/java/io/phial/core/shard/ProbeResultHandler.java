@@ -2,6 +2,7 @@ package io.phial.core.shard;
 
 import io.phial.Verdict;
 import io.phial.common.Nanos;
+import io.phial.core.blind.BlindPeriods;
 import io.phial.core.check.AgentCheckFailures;
 import io.phial.core.check.CheckWindow;
 import io.phial.core.clock.ShardClock;
@@ -135,10 +136,13 @@ public final class ProbeResultHandler {
   /** A result that differs from the last one may have been true ever since the calls stopped. */
   private long gapNanos(int row, long beganNanos) {
     // A record may be much older than the last call of the previous owner, above all a DEAD one.
+    // But that owner may also have been away for as long as it can keep that to itself.
+    boolean wasUp = clients.is(row, RowFlags.UNHEARD) && !judge.verdict(row).isOver();
+    long lostNanos = wasUp ? BlindPeriods.ALERT_PROMISE_NANOS : LOST_RESULTS_NANOS_MAX;
     long fromNanos =
         Nanos.later(
             clients.lastArrivalNanos(row) + clients.intervalNanos(row),
-            judge.blind().startBefore(beganNanos) - LOST_RESULTS_NANOS_MAX);
+            judge.blind().startBefore(beganNanos) - lostNanos);
     return Math.max(0, beganNanos - fromNanos);
   }
 

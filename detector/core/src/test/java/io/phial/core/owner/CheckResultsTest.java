@@ -266,11 +266,13 @@ class CheckResultsTest {
         .isBetween(4_900L, 5_100L);
   }
 
-  @Test
-  void shouldNotCountATargetAsUpWhileItsLastOwnerHadNoResult() {
+  @ParameterizedTest
+  @ValueSource(longs = {4_000, 25_000})
+  void shouldNotCountATargetAsUpWhileItsLastOwnerHadNoResult(long millis) {
     probe("...");
     long missedNanos = f.now + SECOND;
-    f.pass(4_000);
+    f.n1.owner.impaired(true, f.now);
+    f.pass(millis);
     f.kill(f.n1);
     probe("xxxx");
 
