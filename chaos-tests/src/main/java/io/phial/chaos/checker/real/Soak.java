@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.phial.chaos.checker.BrokerFault;
 import io.phial.chaos.checker.Checker;
 import io.phial.chaos.checker.History;
+import io.phial.chaos.checker.MqttDevices;
 import io.phial.chaos.checker.NodeFault.Kind;
 import io.phial.chaos.checker.Notification;
 import io.phial.chaos.checker.Operator;
@@ -103,6 +104,10 @@ final class Soak implements AutoCloseable {
     }
     if (!nodes.start(line -> output.accept(line))) {
       throw new IOException("the nodes did not form a cluster");
+    }
+    if (broker != null) {
+      // Nodes that have just connected to it are blind to clients that they have never heard.
+      Thread.sleep(MqttDevices.RETURN_MILLIS);
     }
     long startNanos = System.nanoTime();
     try (WebUiReader reader =
