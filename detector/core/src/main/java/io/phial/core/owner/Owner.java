@@ -805,15 +805,23 @@ public final class Owner {
     saveChanges(nowNanos);
   }
 
-  /** Another node may have published the goodbye already, so no suspicion must follow that. */
+  /**
+   * Another node may have published the goodbye already, so neither a suspicion nor its end must
+   * follow that.
+   */
   private void dropSuspicionsBeforeGoodbyes() {
     Set<String> left = new HashSet<>();
     for (Iterator<VerdictChange> all = verdicts.descendingIterator(); all.hasNext(); ) {
       VerdictChange change = all.next();
-      if (left.remove(change.id()) && change.to() == Verdict.SUSPECT) {
-        all.remove();
-      } else if (change.to() == Verdict.LEFT) {
+      boolean isOfSuspicion =
+          change.to() == Verdict.SUSPECT
+              || (change.from() == Verdict.SUSPECT && change.to() == Verdict.ALIVE);
+      if (change.to() == Verdict.LEFT) {
         left.add(change.id());
+      } else if (!isOfSuspicion) {
+        left.remove(change.id());
+      } else if (left.contains(change.id())) {
+        all.remove();
       }
     }
   }

@@ -52,14 +52,18 @@ class HeldVerdictsTest {
     assertThat(millisUntilDead(f)).isLessThan(millisUntilDead(undisturbed) + 1_000);
   }
 
-  @Test
-  void shouldNotPublishASuspicionThatAGoodbyeHasRefutedBehindTheFence() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldNotPublishASuspicionThatAGoodbyeHasRefutedBehindTheFence(boolean connectsAgain) {
     Connection client = f.n1.connect(tcp(1));
     f.everySecond(5, client::beat);
     f.n1.isFrozen = true;
     f.pass(2_500);
     f.n1.isFrozen = false;
     client.close();
+    if (connectsAgain) {
+      f.n3.connect(tcp(1));
+    }
     f.n3.request(goodbye());
     f.pass(10_000);
     assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
