@@ -702,7 +702,14 @@ final class ClientJudge {
     long lastNanos = clients.lastArrivalNanos(row);
     SilenceState silenceState = clients.silenceStateIfAny(row);
     long waitedNanos = silenceState == null ? 0 : silenceState.waitedNanos(lastNanos);
-    return Nanos.earlier(lastNanos - waitedNanos, blindSinceNanos(row, lastNanos));
+    // A record already says how long its last beat may have waited at the node that read it.
+    boolean isFromRecord =
+        clients.is(row, RowFlags.UNHEARD)
+            && silenceState != null
+            && silenceState.period != null
+            && silenceState.period.cause() == BlindCause.TAKEOVER;
+    return Nanos.earlier(
+        lastNanos - waitedNanos, isFromRecord ? lastNanos : blindSinceNanos(row, lastNanos));
   }
 
   private long blindSinceNanos(int row, long nanos) {

@@ -63,6 +63,18 @@ class TakeoverTest {
     assertThat(f.last().onset().knownUntilNanos()).isLessThan(readNanos - 8 * SECOND);
   }
 
+  @Test
+  void shouldNotDoubtABeatThatItsLastOwnerReadWhileThisNodeWasBlind() {
+    f.shard.blind().impaired(true, f.now);
+    f.pass(30 * SECOND);
+    f.shard.blind().impaired(false, f.now);
+    f.shard.restore(recordAfter(ShardFixture.udp("a", 77), 100), 0, f.now, 1_000_000);
+    long readNanos = f.now;
+    f.pass(60 * SECOND);
+    assertThat(f.last().to()).isEqualTo(DEAD);
+    assertThat(f.last().onset().knownUntilNanos()).isGreaterThan(readNanos - 2 * SECOND);
+  }
+
   /** Returns the row of a client whose record is 5 s old, and which comes back 4 s later. */
   private int comeBack(ClientRecord record) {
     int row = f.shard.restore(record, 5 * SECOND, f.now, 1_005_000);
