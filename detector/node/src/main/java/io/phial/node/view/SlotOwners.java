@@ -39,7 +39,7 @@ public final class SlotOwners {
   private volatile int timesDeclaredDead;
   private volatile boolean hasMissedViews;
   private volatile boolean isStoreNew;
-  private volatile boolean hasOutsiders;
+  private volatile boolean isAnyApart;
   private volatile BooleanSupplier isRejoining = () -> false;
   private volatile Supplier<Set<String>> unmergedNodes = Set::of;
   private volatile int firstFormatLevel = FormatLevels.SUPPORTED.lowest();
@@ -118,9 +118,9 @@ public final class SlotOwners {
     return isStoreNew;
   }
 
-  /** Sets whether a live node is neither in the view nor in the view store. */
-  void hasOutsiders(boolean value) {
-    hasOutsiders = value;
+  /** Sets whether a live node keeps an older view, or is neither in the view nor in its store. */
+  void isAnyApart(boolean value) {
+    isAnyApart = value;
   }
 
   void onEmptyStore() {
@@ -184,8 +184,7 @@ public final class SlotOwners {
             || (isSettled()
                 && reachesAll(now, current)
                 && unmergedNodes.get().stream().noneMatch(current::contains));
-    // A node outside the view store cannot pass on what it has confirmed.
-    return mayBePartitioned || hasOutsiders || !now.majority() || now.shutOut() || !isWhole;
+    return mayBePartitioned || isAnyApart || !now.majority() || now.shutOut() || !isWhole;
   }
 
   /** Each verdict asks this, so the last answer is kept. */

@@ -205,7 +205,7 @@ public final class ViewCoordinator extends VerticleBase {
         .filter(this::isBehind)
         .forEach(node -> behindSinceNanos.putIfAbsent(node, now));
     unrivalledNanos = rivalEpoch() > slotOwners.epoch() ? unrivalledNanos : now;
-    slotOwners.hasOutsiders(gossip.get().ids(PeerState.ALIVE).stream().anyMatch(this::isOutsider));
+    slotOwners.isAnyApart(gossip.get().ids(PeerState.ALIVE).stream().anyMatch(this::isApart));
     if (slotOwners.isOwnSide() && slotOwners.hasMissedViews() && gossip.get().rosterMajority()) {
       // The others may not have heard of its return, so they need not declare it dead again.
       slotOwners.outdate();
@@ -615,10 +615,18 @@ public final class ViewCoordinator extends VerticleBase {
     boolean lacksView =
         deadNanos.containsKey(node)
             || (sinceNanos != null && clock.getAsLong() - sinceNanos >= BEHIND_NANOS);
-    // An outsider stays out at once, or coordinators would undo each other's views. That also holds
-    // if its view is newer, because it cannot fetch the clients that only this node has.
-    boolean staysOut = isOutsider(node) && peerEpochs.getOrDefault(node, -1L) != usedEpoch();
-    return staysOut || (lacksView && isOutsideStore(node));
+    // An outsider stays out at once, or coordinators would undo each other's views. Whatever view
+    // it has, it cannot fetch the clients that only this node has.
+    return isOutsider(node) || (lacksView && isOutsideStore(node));
+  }
+
+  /** Whether a node may have reports that this one lacks, or refuses them for its older view. */
+  private boolean isApart(String node) {
+    Long sinceNanos = behindSinceNanos.get(node);
+    return isOutsider(node)
+        || (sinceNanos != null
+            && peerEpochs.getOrDefault(node, 0L) > 0
+            && clock.getAsLong() - sinceNanos >= 2 * READ_NANOS);
   }
 
   /** Whether a node is neither in the view nor in the view store. */

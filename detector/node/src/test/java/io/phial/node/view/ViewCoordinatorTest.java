@@ -160,8 +160,8 @@ class ViewCoordinatorTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"n2, 1, 0", "n3, 0, 0", "n3, 1, 1", "n3, 2, 0"})
-  void shouldAddANodeOutsideTheViewStoreOnlyIfItKeepsUp(String known, long epoch, int writes) {
+  @CsvSource({"n2, 1", "n3, 0", "n3, 1", "n3, 2"})
+  void shouldAddNoNodeOutsideTheViewStore(String known, long epoch) {
     store.view = ShardsFixture.view("n1", "n2");
     store.memberIds = Set.of("n1", "n2");
     gossip =
@@ -175,8 +175,21 @@ class ViewCoordinatorTest {
             slots, store, () -> gossip, knows(Map.of(known, epoch)), () -> nowNanos);
     pass(viewCoordinator);
     pass(viewCoordinator);
-    assertThat(store.written).hasSize(writes);
-    assertThat(slots.isPartial(gossip, false)).isEqualTo(writes == 0);
+    assertThat(store.written).isEmpty();
+    assertThat(slots.isPartial(gossip, false)).isTrue();
+  }
+
+  /** Such a node refuses beats, so its clients may be alive although nobody hears them. */
+  @ParameterizedTest
+  @CsvSource({"1, true", "2, false"})
+  void shouldMarkVerdictsAsPartialWhileANodeOfTheViewHasAnOlderOne(long epoch, boolean isPartial) {
+    store.view = ShardsFixture.view("n1", "n2").withEpoch(2);
+    gossip = sees(member("n1", PeerState.ALIVE), member("n2", PeerState.ALIVE));
+    SlotOwners slots = new SlotOwners("n1");
+    var viewCoordinator =
+        new ViewCoordinator(slots, store, () -> gossip, knows(Map.of("n2", epoch)), () -> nowNanos);
+    IntStream.range(0, 6).forEach(second -> pass(viewCoordinator));
+    assertThat(slots.isPartial(gossip, false)).isEqualTo(isPartial);
   }
 
   @ParameterizedTest
