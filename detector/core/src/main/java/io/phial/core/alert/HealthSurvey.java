@@ -59,6 +59,7 @@ public record HealthSurvey(
     MachineWatch machineWatch) {
 
   // How long each condition must last before it is worth an alert.
+  private static final long WAKING_MILLIS = 500;
   private static final long LOST_MILLIS = 3_000;
   private static final long PROBLEM_MILLIS = 30_000;
   private static final long UNCERTAIN_MILLIS = 60_000;
@@ -555,7 +556,19 @@ public record HealthSurvey(
         && coverage != Coverage.MINORITY;
   }
 
-  /** A shard reports a cause only once it has lasted. But a clock may be about to jump back. */
+  /**
+   * A shard reports a cause only once it has lasted. But a clock may be about to jump back, and a
+   * node that wakes may be about to hear that others have judged its clients.
+   */
+  private long pendingMillis(ProlongedBlindness blind) {
+    return switch (blind.cause()) {
+      case CLOCK_JUMP -> PROBLEM_MILLIS;
+      case STALL, LATE_REPORTS ->
+          blind.postponed() == 0 && remembered.size() > 1 ? WAKING_MILLIS : 0;
+      default -> 0;
+    };
+  }
+
   private Condition blind(ProlongedBlindness blind) {
     BlindCause cause = blind.cause();
     List<String> affected =
@@ -577,7 +590,7 @@ public record HealthSurvey(
         reason,
         overdue,
         affected,
-        cause == BlindCause.CLOCK_JUMP ? PROBLEM_MILLIS : 0,
+        pendingMillis(blind),
         blind.beganAgoMillis(),
         blind.endedAgoMillis(),
         Impact.CRITICAL);

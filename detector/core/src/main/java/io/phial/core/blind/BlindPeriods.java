@@ -86,6 +86,11 @@ public final class BlindPeriods {
   private long lastEndNanos;
   private long lagNanos;
   private long lateUntilNanos;
+
+  /** When this node last lacked no reports. Their lag can be older, if another node has woken. */
+  private long punctualNanos;
+
+  private long replacedNanos;
   private long nodeAwayNanos;
   private long minorityNanos;
   private long rejoinedNanos;
@@ -112,6 +117,8 @@ public final class BlindPeriods {
     this.minorityNanos = lastEndNanos;
     this.rejoinedNanos = lastEndNanos;
     this.stalledCloseNanos = lastEndNanos;
+    this.punctualNanos = lastEndNanos;
+    this.replacedNanos = lastEndNanos;
   }
 
   /** Uses the counts of all shards of the node. Call it before the first client is registered. */
@@ -148,6 +155,11 @@ public final class BlindPeriods {
     extend(BlindCause.STALL, Scope.ALL, fromNanos, nowNanos, untilNanos - nowNanos);
   }
 
+  /** Other nodes have taken this one's clients, so its stall until now needs no alert. */
+  public void onReplaced(long nowNanos) {
+    replacedNanos = nowNanos;
+  }
+
   /** A connection has closed, and the node that held it had stood still for this long. */
   public void onClose(long stalledNanos, long intervalNanos, long nowNanos) {
     long giveUpNanos = Math.min(GIVE_UP_NANOS_MIN, ProtocolTimes.failoverNanos(intervalNanos));
@@ -167,6 +179,7 @@ public final class BlindPeriods {
   public void onLag(long nanos, long nowNanos) {
     lagNanos = nanos;
     if (nanos <= LATE_NANOS) {
+      punctualNanos = nowNanos;
       late.stream().filter(period -> period.scope() == Scope.ALL).forEach(this::rememberLate);
     }
     late.removeIf(period -> period.scope() != Scope.BEHIND_BROKER);
@@ -580,12 +593,25 @@ public final class BlindPeriods {
       BlindPeriod period = get(i);
       if (period.cause() == cause
           && period.endsAfter(afterNanos)
-          && period.causeEndNanos() - period.fromNanos() >= ALERT_AFTER_NANOS
+          && period.causeEndNanos() - troubleSinceNanos(period) >= ALERT_AFTER_NANOS
           && (last == null || period.causeEndNanos() - last.causeEndNanos() > 0)) {
         last = period;
       }
     }
     return last;
+  }
+
+  /** Returns since when a period has kept clients from being judged. */
+  private long troubleSinceNanos(BlindPeriod period) {
+    long ownNanos = Nanos.later(period.fromNanos(), replacedNanos);
+    return switch (period.cause()) {
+      case STALL -> ownNanos;
+      case LATE_REPORTS ->
+          period.scope() == Scope.SILENT_SINCE_START
+              ? Nanos.later(ownNanos, punctualNanos)
+              : ownNanos;
+      default -> period.fromNanos();
+    };
   }
 
   /** Returns whether a period of this cause ends after an instant. */

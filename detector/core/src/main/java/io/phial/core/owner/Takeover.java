@@ -269,6 +269,7 @@ public final class Takeover {
   /** Drops all clients without events, because other nodes judge them now. */
   public void releaseAll() {
     release(owned);
+    eachOwner((owner, nowNanos) -> owner.shard().blind().onReplaced(nowNanos));
     owned = new BitSet();
     releasedEpoch = view == null ? releasedEpoch : view.epoch();
     view = null;

@@ -181,6 +181,29 @@ class HealthSurveyTest {
         .hasSize(alerts);
   }
 
+  @ParameterizedTest
+  @CsvSource({"n1 n2 n3, 0, true", "n1 n2 n3, 1, false", "n1, 0, false"})
+  void shouldLetANodeThatWakesHearOfItsDeathBeforeItAlerts(
+      String remembered, int postponed, boolean waits) {
+    var stall = new ProlongedBlindness(BlindCause.STALL, postponed, true, 90_000, 0, List.of());
+    var survey =
+        new HealthSurvey(
+            "n1",
+            List.of(blind("n1", stall)),
+            List.of(),
+            List.of(),
+            List.of(),
+            Set.of(remembered.split(" ")),
+            ExpectedSet.NOTHING,
+            id -> false,
+            Coverage.PARTIAL,
+            HealthSurvey.MachineWatch.NONE);
+    assertThat(survey.present(List.of()).conditions())
+        .filteredOn(it -> it.kind() == Alert.Kind.BLIND)
+        .map(it -> it.pendingMillis() > 0)
+        .containsExactly(waits);
+  }
+
   @Test
   void shouldKeepTheTimesOfACauseAcrossTakeovers() {
     var away = new ProlongedBlindness(BlindCause.BROKER_AWAY, 0, true, 45_000, 0, List.of());

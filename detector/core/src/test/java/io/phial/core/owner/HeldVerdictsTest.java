@@ -93,6 +93,21 @@ class HeldVerdictsTest {
     assertThat(f.lastEvent().isPartial()).isTrue();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldTellOfALongStallUnlessOtherNodesHaveJudgedItsClients(boolean wasReplaced) {
+    f.n1.isFrozen = true;
+    f.pass(90_000);
+    f.n1.isFrozen = false;
+    if (wasReplaced) {
+      f.n1.takeover.releaseAll();
+    }
+    f.pass(500);
+    assertThat(f.n1.owner.shard().blindness(f.now))
+        .filteredOn(it -> it.cause() == BlindCause.STALL)
+        .hasSize(wasReplaced ? 0 : 1);
+  }
+
   @Test
   void shouldSayThatItCannotTellWhileNoNodeHasAView() {
     for (var node : List.of(f.n1, f.n2, f.n3)) {

@@ -132,6 +132,26 @@ class BlindPeriodsTest {
     assertThat(f.shard.verdict(row)).isEqualTo(DEAD);
   }
 
+  /** The first reports of a node that wakes are as old as its pause. */
+  @ParameterizedTest
+  @CsvSource({"1, 0", "46, 1"})
+  void shouldTellOfLateReportsOnlyOnceThisNodeHasWaitedForThem(int seconds, int causes) {
+    f.shard.blind().onLag(0, f.now);
+    for (int i = 0; i < 10 * seconds; i++) {
+      f.pass(100 * MILLI);
+      f.shard.blind().onLag(90 * SECOND, f.now);
+    }
+    assertThat(f.shard.blindness(f.now)).hasSize(causes);
+  }
+
+  @Test
+  void shouldTellOfALateBrokerAlthoughTheNodesArePunctual() {
+    f.pass(50 * SECOND);
+    f.shard.blind().onLag(0, f.now);
+    f.shard.blind().onBrokerLag(50 * SECOND, f.now);
+    assertThat(f.shard.blindness(f.now)).hasSize(1);
+  }
+
   @Test
   void shouldExcuseOneIntervalOnceIfTheBeatWasDueInABlindPeriod() {
     int row = timeout(1_200);
