@@ -60,7 +60,10 @@ public final class ClientStore {
     void run(ObjLongConsumer<Takeover> task);
   }
 
-  /** A saved goodbye or failure, with what the logical clock showed at that instant. */
+  /**
+   * A saved goodbye, failure or announced silence, with what the logical clock showed at that
+   * instant.
+   */
   private record End(ServiceState state, ClientRecord record, long atNanos, long clock) {}
 
   private final ReplicatedStore replicatedStore;
@@ -79,7 +82,7 @@ public final class ClientStore {
   /** The slots with services that a full shard has not registered. Only the loop uses it. */
   private final BitSet unlisted = new BitSet();
 
-  /** The latest goodbyes and reported failures that this node has saved, by id. */
+  /** The latest of those that this node has saved, by id. */
   private final Map<String, End> ends = Collections.synchronizedMap(new LruMap<>(ENDS_MAX));
 
   private volatile boolean hasUnreadable;
@@ -161,7 +164,13 @@ public final class ClientStore {
     long clock = ServiceState.clockOf(own.state.version()) + jumpMicros;
     // The jump says nothing about a row whose writer was behind too.
     boolean isFromAhead = foreignClock > replicatedStore.clock() - jumpMicros;
-    if (own.record.verdict() == Verdict.LEFT
+    if (!own.record.isOver()) {
+      // A stall dates an announced silence early, but its datagram has a number.
+      if (!isBefore(other, own.record) || foreignClock > own.clock + jumpMicros) {
+        return;
+      }
+      clock = foreignClock + 1;
+    } else if (own.record.verdict() == Verdict.LEFT
         && !other.isOver()
         && other.spec().incarnation() != 0
         && other.spec().incarnation() == own.record.spec().incarnation()
@@ -178,6 +187,14 @@ public final class ClientStore {
             new ServiceState(id, own.record, version, failure),
             null,
             replicatedStore.epochMillis());
+  }
+
+  /** Whether a running service's record rests on an earlier datagram of the same session. */
+  private static boolean isBefore(ClientRecord one, ClientRecord other) {
+    return !one.isOver()
+        && one.spec().session() == other.spec().session()
+        && one.sequence() != 0
+        && one.sequence() < other.sequence();
   }
 
   private void onRestart(Row fact) {
@@ -203,7 +220,9 @@ public final class ClientStore {
     String encoded =
         record == null ? "" : Base64.getEncoder().encodeToString(ClientRecordCodec.encode(record));
     if (record != null
-        && (record.verdict() == Verdict.LEFT || state.failure() == state.version())) {
+        && (record.verdict() == Verdict.LEFT
+            || state.failure() == state.version()
+            || (record.quietUntilEpochMillis() != 0 && record.sequence() != 0))) {
       long nowNanos = loop.nowNanos();
       ends.put(state.id(), new End(state, record, nowNanos, replicatedStore.clockAt(nowNanos)));
     } else {

@@ -57,4 +57,56 @@ class ClientStoreTest {
                 .map(Row::node))
         .contains(isLast ? "n1" : "n2");
   }
+
+  private void saveDatagram(ClientStore clients, int sequence, long quietUntil, long agoMillis) {
+    ClientSpec spec = ClientSpec.of("pump").withSession(77, 1_000_000_000);
+    var record =
+        new ClientRecord(
+            spec,
+            "n",
+            Verdict.ALIVE,
+            1,
+            new byte[0],
+            quietUntil,
+            sequence,
+            null,
+            0,
+            0,
+            false,
+            false,
+            0,
+            -1,
+            0,
+            ClientRecord.NO_LOG,
+            null,
+            0);
+    long clock = clients.replicatedStore().clock() - 1_000 * agoMillis;
+    var state = new ServiceState("pump", record, ServiceState.version(clock, Verdict.ALIVE), 0);
+    assertThat(clients.save(state, null, 1)).isNotEmpty();
+  }
+
+  /** The announcement is datagram 5. It has waited in a stall, so it is dated 20 s early. */
+  @ParameterizedTest
+  @CsvSource({"4, 15000, n1", "6, 15000, n2", "0, 15000, n2", "4, 0, n2"})
+  void shouldKeepAnAnnouncedSilenceAfterTheBeatsThatWereSentBeforeIt(
+      int sequence, long agoMillis, String winner) {
+    ReplicatedStoresFixture.Node woken = stores.node("n1");
+    woken.isCutOff = true;
+    List<Row> rows = new ArrayList<>();
+    woken.replicatedStore.listen(rows::addAll);
+    ClientStore first = start(woken);
+    ClientStore second = start(stores.node("n2"));
+    saveDatagram(first, 5, 3_600_000, 20_000);
+    stores.pass(10_000);
+    saveDatagram(second, sequence, 0, agoMillis);
+
+    woken.isCutOff = false;
+    stores.pass(10_000);
+    assertThat(
+            rows.stream()
+                .filter(Row::hasServiceState)
+                .max(Comparator.comparing(Row::generation))
+                .map(Row::node))
+        .contains(winner);
+  }
 }
