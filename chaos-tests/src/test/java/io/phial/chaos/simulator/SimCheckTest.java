@@ -75,7 +75,8 @@ class SimCheckTest {
         "--seed 3958", // a count while a node still has a view of its own
         "--seed 4033", // a count while an empty disk is refilled
         "--seed 4284", // the events of a node that starts with a full disk
-        "--seed 4515", // a goodbye at nodes that have started with their clocks behind
+        "--seed 4515", // a goodbye or failure at nodes that have started with their clocks behind
+        "--seed 531678 --faults partition,store-away,kill,cut", // beats after a failure
         "--seed 4649", // the end of an alert, and a restart with a clock a day ahead
         "--seed 1479", // an announced silence, a step of all clocks and a takeover
         "--seed 431811", // a job's success while both disks with its DEAD are away

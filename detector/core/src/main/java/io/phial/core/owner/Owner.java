@@ -5,6 +5,7 @@ import static io.phial.common.Nanos.SECOND;
 
 import io.phial.Verdict;
 import io.phial.common.Nanos;
+import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.BlindPeriod.Scope;
 import io.phial.core.blind.BlindPeriods;
 import io.phial.core.clock.MajorityWallClock;
@@ -1226,10 +1227,10 @@ public final class Owner {
     } else if (lead > 0
         && stored != null
         && !stored.isOver()
-        && shard.verdict(row) == Verdict.LEFT
-        && reports.connections.isEndOfSameIncarnation(row, stored.spec(), nowNanos)) {
-      // An incarnation says goodbye after its beats, even if this node has started with a clock
-      // that is behind. But it can go on after a failure.
+        && reports.connections.isEndOfSameIncarnation(row, stored.spec(), nowNanos)
+        && (shard.verdict(row) == Verdict.LEFT || mayFollow(row, stored, nowNanos))) {
+      // This node may have started with a clock that is behind. A goodbye comes after all beats of
+      // its incarnation, but a service can go on after a failure.
       shard.versions().onReport(row, actions.clockAt(nowNanos));
       changed.add(state.id());
       return false;
@@ -1252,6 +1253,14 @@ public final class Owner {
       changed.add(state.id());
     }
     return false;
+  }
+
+  /** Whether a failure may be later than a record's beat, although its version is lower. */
+  private boolean mayFollow(int row, ClientRecord stored, long nowNanos) {
+    long failedNanos = nowNanos - precedence.durableReportAgeNanos(shard.id(row), nowNanos);
+    // Until it has caught up, a node may not have compared its clocks with any other.
+    return shard.blind().hasAfter(BlindCause.CATCHING_UP, failedNanos)
+        || stored.lastSeenEpochMillis() <= epochMillisAt(failedNanos);
   }
 
   /** A later beat refutes no death by silence if its own deadline has passed too. */

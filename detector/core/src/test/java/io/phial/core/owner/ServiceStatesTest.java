@@ -62,13 +62,16 @@ class ServiceStatesTest {
 
   /** An agent passes its check again at another node. Only a goodbye ends an incarnation. */
   @ParameterizedTest
-  @CsvSource({"true, ALIVE", "false, LEFT"})
-  void shouldLetALaterBeatOfTheSameIncarnationUndoOnlyAFailure(boolean isFailure, Verdict end) {
+  @CsvSource({"true, true, ALIVE", "true, false, DEAD", "false, true, LEFT"})
+  void shouldLetALaterBeatOfTheSameIncarnationUndoOnlyAFailure(
+      boolean isFailure, boolean isLaterByTimeOfDay, Verdict end) {
     f.n1.request(http(udp(1)));
+    ClientRecord earlier = record(1, ALIVE);
+    f.pass(1_000);
     var from = new Sender.Named(ID);
     f.n1.request(isFailure ? new Report.Failure(from, "") : new Report.Goodbye(from, ""));
     f.pass(20_000);
-    f.receive(record(1, ALIVE), 0);
+    f.receive(isLaterByTimeOfDay ? record(1, ALIVE) : earlier, 0);
     assertThat(f.records.get(ID).verdict()).isEqualTo(end);
   }
 
