@@ -140,8 +140,12 @@ public final class HistoryApi {
   private Future<Boolean> isPartial() {
     return replicatedStore
         .whenSaved()
+        .compose(
+            done ->
+                replicatedStore
+                    .loop()
+                    .call(() -> Future.succeededFuture(replicatedStore.mayLackHistory())))
         .timeout(DISK_MILLIS_MAX, TimeUnit.MILLISECONDS)
-        .map(done -> !replicatedStore.nodes().isCaughtUp() || !replicatedStore.hasMajority())
         .otherwise(true);
   }
 

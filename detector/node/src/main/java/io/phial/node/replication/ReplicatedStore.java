@@ -681,6 +681,11 @@ public final class ReplicatedStore {
         .toList();
   }
 
+  /** Returns whether other nodes may have history that this one lacks. On the loop. */
+  public boolean mayLackHistory() {
+    return !nodes.isCaughtUp() || !hasMajority() || !strandedNodes().isEmpty();
+  }
+
   /** As {@link #isRejoining}, or this node has just started and may lack the states of others. */
   public boolean mayLackStates() {
     return refillTicks > 0 || isRejoining();

@@ -34,10 +34,7 @@ public final class Snapshot {
     this.replicatedStore = replicatedStore;
     state = replicatedStore.state();
     // The clock is 0 while the history of some peer has never arrived in full.
-    isPartial =
-        !replicatedStore.nodes().isCaughtUp()
-            || !replicatedStore.hasMajority()
-            || replicatedStore.completeClock() == 0;
+    isPartial = replicatedStore.mayLackHistory() || replicatedStore.completeClock() == 0;
     facts = state.rows().iterator();
     state.held().stream()
         .filter(range -> range.lane() != ReplicationLane.FACTS)

@@ -170,9 +170,11 @@ final class ServiceRowsTest {
     n2.isOnBus = false;
     stores.pass(30_000);
     assertThat(n1.replicatedStore.strandedNodes()).containsExactly("n2");
+    assertThat(n1.replicatedStore.mayLackHistory()).isTrue();
 
     n2.isOnBus = true;
     stores.pass(7_000);
     assertThat(n1.replicatedStore.strandedNodes()).isEmpty();
+    assertThat(n1.replicatedStore.mayLackHistory()).isFalse();
   }
 }
