@@ -8,6 +8,7 @@ import io.phial.core.replication.ReplicationLane;
 import io.phial.core.replication.Row;
 import io.phial.core.shard.Shard;
 import io.phial.node.database.HistoryReader;
+import io.phial.node.replication.Peers;
 import io.phial.node.replication.ReplicatedStore;
 import io.phial.node.replication.RowJsonParser;
 import io.vertx.core.json.JsonObject;
@@ -97,6 +98,9 @@ public final class UptimeRecorder {
   /** When each blind time began that the last proof names. */
   private Map<BlindCause, Long> ongoingSinceNanos = Map.of();
 
+  /** Since when the rows of a running node have not arrived, or null. */
+  private @Nullable Long strandedSinceNanos;
+
   private volatile boolean isRestart;
   private boolean isRunning;
   private boolean isProofDue;
@@ -173,6 +177,15 @@ public final class UptimeRecorder {
     sinceMillis = tickMillis;
     prove(STARTED);
     replicatedStore.loop().every(TICK_MILLIS, this::tick);
+    replicatedStore.loop().every(TICK_MILLIS, this::followStranded);
+  }
+
+  private synchronized void followStranded() {
+    if (replicatedStore.strandedNodes().isEmpty()) {
+      strandedSinceNanos = null;
+    } else if (strandedSinceNanos == null) {
+      strandedSinceNanos = replicatedStore.loop().nowNanos() - Peers.TIMEOUT_MILLIS * MILLI;
+    }
   }
 
   /** Writes the stop, if there was a start. */
@@ -192,6 +205,10 @@ public final class UptimeRecorder {
     if (isRunning) {
       rows.add(proof(RUNNING));
       blind.values().stream().filter(UptimeRecorder::isLong).forEach(one -> rows.add(row(one)));
+      if (strandedSinceNanos != null && tickNanos - strandedSinceNanos >= NAMED_MILLIS * MILLI) {
+        // This one is never written, because that node's verdicts will fill the time.
+        rows.add(row(new Blind(BlindCause.LATE_REPORTS, strandedSinceNanos, tickNanos)));
+      }
     }
     return rows;
   }

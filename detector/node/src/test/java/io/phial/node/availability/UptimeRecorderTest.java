@@ -17,6 +17,27 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class UptimeRecorderTest {
+  @Test
+  void shouldCountTimeAsUnknownOnlyUntilTheRowsOfARunningNodeHaveArrived() {
+    var stores = new ReplicatedStoresFixture();
+    ReplicatedStore store = stores.node("n1").start().replicatedStore;
+    ReplicatedStoresFixture.Node other = stores.node("n2").start();
+    var recorder = new UptimeRecorder(store, "n1", List::of);
+    recorder.start();
+    stores.pass(5_000);
+    other.isOnBus = false;
+    stores.pass(20_000);
+    long fromMillis = store.epochMillis();
+    stores.pass(10_000);
+    long toMillis = store.epochMillis();
+
+    assertThat(new UnknownPeriods(recorder.unwritten(), fromMillis, toMillis, 0).gaps())
+        .containsExactly(new UnknownPeriods.Gap(fromMillis, toMillis, UnknownPeriods.Cause.BLIND));
+    other.isOnBus = true;
+    stores.pass(10_000);
+    assertThat(new UnknownPeriods(recorder.unwritten(), fromMillis, toMillis, 0).gaps()).isEmpty();
+  }
+
   @ParameterizedTest
   @ValueSource(longs = {5, 20})
   void shouldKeepTheBlindTimeOfANodeThatCrashesAfter20Seconds(long blindSeconds) {
