@@ -184,9 +184,7 @@ abstract class ClusterContract<C extends ViewStore> {
 
   @Test
   void shouldSurviveARejoin() throws Exception {
-    // Hazelcast may time out in the first attempt. The view store must then try again by itself.
-    await(cluster.rejoin().otherwiseEmpty());
-    until("usable", 60, cluster::isUsable);
+    rejoin();
     await(fill(cluster, 1, 1));
     assertThat(await(ask(SELF, "echo", Buffer.buffer("again"))).toString()).isEqualTo("again");
   }
@@ -194,16 +192,20 @@ abstract class ClusterContract<C extends ViewStore> {
   @Test
   void shouldLeaveNoThreadBehindWhenItRejoins() throws Exception {
     Set<Thread> earlier = Thread.getAllStackTraces().keySet();
-    await(cluster.rejoin().otherwiseEmpty());
-    until("usable", 60, cluster::isUsable);
+    rejoin();
     List<Thread> started =
         Thread.getAllStackTraces().keySet().stream()
             .filter(thread -> thread.getName().contains("hazelcast") && !earlier.contains(thread))
             .toList();
 
-    await(cluster.rejoin().otherwiseEmpty());
-    until("usable", 60, cluster::isUsable);
+    rejoin();
     until("the end of " + started, 60, () -> started.stream().noneMatch(Thread::isAlive));
+  }
+
+  /** The first attempt may time out after 60 s. The view store must then try again by itself. */
+  private void rejoin() throws Exception {
+    await(cluster.rejoin().otherwiseEmpty(), 90);
+    until("usable", 60, cluster::isUsable);
   }
 
   private Future<Buffer> ask(String nodeId, String operation, Buffer body) {
