@@ -50,12 +50,15 @@ class ClientStoreTest {
 
     behind.isCutOff = false;
     stores.pass(10_000);
-    assertThat(
-            rows.stream()
-                .filter(Row::hasServiceState)
-                .max(Comparator.comparing(Row::generation))
-                .map(Row::node))
-        .contains(isLast ? "n1" : "n2");
+    assertThat(writerOfLatestState(rows)).isEqualTo(isLast ? "n1" : "n2");
+  }
+
+  private static String writerOfLatestState(List<Row> rows) {
+    return rows.stream()
+        .filter(Row::hasServiceState)
+        .max(Comparator.comparing(Row::generation))
+        .orElseThrow()
+        .node();
   }
 
   private void saveDatagram(ClientStore clients, int sequence, long quietUntil, long agoMillis) {
@@ -102,11 +105,6 @@ class ClientStoreTest {
 
     woken.isCutOff = false;
     stores.pass(10_000);
-    assertThat(
-            rows.stream()
-                .filter(Row::hasServiceState)
-                .max(Comparator.comparing(Row::generation))
-                .map(Row::node))
-        .contains(winner);
+    assertThat(writerOfLatestState(rows)).isEqualTo(winner);
   }
 }
