@@ -87,7 +87,7 @@ public final class BlindPeriods {
   private long lagNanos;
   private long lateUntilNanos;
 
-  /** When this node last lacked no reports. Their lag can be older, if another node has woken. */
+  /** When reports were last on time. A node that wakes can bring a lag that is older. */
   private long punctualNanos;
 
   private long replacedNanos;

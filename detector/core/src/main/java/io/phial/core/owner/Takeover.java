@@ -151,7 +151,7 @@ public final class Takeover {
   private final BitSet outdated = new BitSet();
 
   /**
-   * The running nodes whose reports were missing when this one took slots that they may have had.
+   * The running nodes that may hold reports about this node's new slots, but cannot pass them on.
    */
   private final Set<String> stranded = new HashSet<>();
 

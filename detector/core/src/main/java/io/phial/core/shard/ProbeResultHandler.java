@@ -136,7 +136,7 @@ public final class ProbeResultHandler {
   /** A result that differs from the last one may have been true ever since the calls stopped. */
   private long gapNanos(int row, long beganNanos) {
     // A record may be much older than the last call of the previous owner, above all a DEAD one.
-    // But that owner may also have been away for as long as it can keep that to itself.
+    // But that owner may also have made no calls for up to a minute, without an alert.
     boolean wasUp = clients.is(row, RowFlags.UNHEARD) && !judge.verdict(row).isOver();
     long lostNanos = wasUp ? BlindPeriods.ALERT_PROMISE_NANOS : LOST_RESULTS_NANOS_MAX;
     long fromNanos =

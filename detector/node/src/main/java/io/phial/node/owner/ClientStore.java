@@ -82,7 +82,7 @@ public final class ClientStore {
   /** The slots with services that a full shard has not registered. Only the loop uses it. */
   private final BitSet unlisted = new BitSet();
 
-  /** The latest of those that this node has saved, by id. */
+  /** The latest goodbye, failure or announced silence that this node has saved, by id. */
   private final Map<String, End> ends = Collections.synchronizedMap(new LruMap<>(ENDS_MAX));
 
   private volatile boolean hasUnreadable;
