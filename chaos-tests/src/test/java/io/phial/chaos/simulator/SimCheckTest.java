@@ -85,6 +85,7 @@ class SimCheckTest {
         "--seed 523017", // a node is back in reach, but Hazelcast stays split
         "--seed 523437", // nodes return while Hazelcast is away
         "--seed 524932", // a device that a cut-off node has called UNKNOWN moves back to it
+        "--seed 536352", // a majority restarts while only a cut-off node has a job's runs
         "--seed 93", // a DEAD device that returns while the broker is away
         "--seeds 5 --nodes 1 --clients steady --faults pauses",
         "--seeds 5 --nodes 2 --overlap 3 --clients steady --faults freeze"

@@ -34,6 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +65,7 @@ public final class GossipLoop extends VerticleBase {
    * @param incarnation this node's incarnation
    * @param rosterMajority as gossip alone sees it, before {@link #inMinority}
    * @param shutOut the seeds reject this node, and it has found no other peer
+   * @param unmet the ids of nodes that belong to the cluster, but that gossip does not know
    */
   public record Snapshot(
       List<PeerStatus> members,
@@ -71,14 +73,15 @@ public final class GossipLoop extends VerticleBase {
       boolean majority,
       long incarnation,
       boolean rosterMajority,
-      boolean shutOut) {
+      boolean shutOut,
+      Set<String> unmet) {
     /** The placeholder before the first snapshot. It is impaired, which prevents verdicts. */
     public static final Snapshot NONE = new Snapshot(List.of(), true, false, 0);
 
     /** Creates a snapshot for a node that is not shut out. */
     public Snapshot(
         List<PeerStatus> members, boolean impaired, boolean majority, long incarnation) {
-      this(members, impaired, majority, incarnation, majority, false);
+      this(members, impaired, majority, incarnation, majority, false, Set.of());
     }
 
     /** The ids of the nodes in one of these states. */
@@ -92,16 +95,17 @@ public final class GossipLoop extends VerticleBase {
 
     /** Names each incarnation that does not answer, so a node that leaves again has a new name. */
     public Set<String> away() {
-      return members.stream()
-          .filter(it -> it.state() == PeerState.UNREACHABLE || it.state() == PeerState.DEAD)
-          .map(it -> it.node().id() + " " + it.incarnation())
-          .collect(Collectors.toSet());
+      Stream<String> lost =
+          members.stream()
+              .filter(it -> it.state() == PeerState.UNREACHABLE || it.state() == PeerState.DEAD)
+              .map(it -> it.node().id() + " " + it.incarnation());
+      return Stream.concat(lost, unmet.stream()).collect(Collectors.toSet());
     }
 
     /** Returns a copy with only this node, for nodes that gossip but share no view store. */
     public Snapshot alone(String id) {
       List<PeerStatus> own = members.stream().filter(m -> m.node().id().equals(id)).toList();
-      return new Snapshot(own, impaired, true, incarnation, true, shutOut);
+      return new Snapshot(own, impaired, true, incarnation, true, shutOut, Set.of());
     }
 
     /**
@@ -109,7 +113,14 @@ public final class GossipLoop extends VerticleBase {
      * few of them.
      */
     public Snapshot inMinority() {
-      return new Snapshot(members, impaired, false, incarnation, rosterMajority, shutOut);
+      return new Snapshot(members, impaired, false, incarnation, rosterMajority, shutOut, unmet);
+    }
+
+    /**
+     * Returns a copy in which these nodes are {@link #away}, although gossip does not know them.
+     */
+    public Snapshot withUnmet(Set<String> ids) {
+      return new Snapshot(members, impaired, majority, incarnation, rosterMajority, shutOut, ids);
     }
   }
 
@@ -435,7 +446,8 @@ public final class GossipLoop extends VerticleBase {
             membership.hasMajority(),
             membership.incarnation(),
             membership.hasMajority(),
-            start.isShutOut(members.size() == 1, now));
+            start.isShutOut(members.size() == 1, now),
+            Set.of());
     withoutTcp = require().failingAmong(snapshot.ids(PeerState.ALIVE));
     for (PeerEvent event = events.poll(); event != null; event = events.poll()) {
       listener.onMemberEvent(event);

@@ -111,12 +111,20 @@ public final class QuorumMembers {
 
   /**
    * Takes the majority from gossip's snapshot unless most quorum members are in reach. Gossip alone
-   * leaves out DEAD nodes, and knows none after a restart. Takes no lock.
+   * leaves out DEAD nodes, and knows none after a restart. So this also adds the quorum members
+   * that a majority has not met since its start: they may have clients behind a partition. Takes no
+   * lock.
    */
   public GossipLoop.Snapshot withMajority(GossipLoop.Snapshot gossip, Set<String> inStore) {
     Set<String> reached = new HashSet<>(peers(gossip, inStore));
     reached.add(selfId);
-    return !isShared || isMostOf(voters, reached) ? gossip : gossip.inMinority();
+    if (!isShared) {
+      return gossip;
+    }
+    Set<String> unmet = new HashSet<>(voters);
+    unmet.removeAll(reached);
+    gossip.members().forEach(member -> unmet.remove(member.node().id()));
+    return isMostOf(voters, reached) ? gossip.withUnmet(unmet) : gossip.inMinority();
   }
 
   /** Call on the loop with the rows that have changed. */

@@ -3,8 +3,10 @@ package io.phial.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.phial.membership.net.GossipLoop;
 import io.phial.node.replication.ReplicatedStoresFixture.Node;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -48,6 +50,16 @@ class QuorumMembersTest {
       assertThat(node.replicatedStore.nodes().ids()).containsExactly("n1", "n2");
       f.await(node.replicatedStore.read(ReplicatedStore.Quorum.MAJORITY));
     }
+  }
+
+  /** It may run behind a partition, and have later runs of a job. */
+  @Test
+  void shouldTakeAMemberForAwayThatAMajorityHasNotMetSinceItsStart() {
+    QuorumMembers members = start("n3").get(0).replicatedStore.nodes();
+    var gossip = new GossipLoop.Snapshot(List.of(), false, true, 1);
+
+    assertThat(members.withMajority(gossip, Set.of("n1")).away()).containsExactly("n2");
+    assertThat(members.withMajority(gossip, Set.of("n1", "n2")).away()).isEmpty();
   }
 
   /** Gossip lists the node for a day, so its alert would open again. */
