@@ -82,7 +82,7 @@ public final class ControllerMain {
   }
 
   /** Returns why it could not work, or nothing. */
-  private String work() {
+  String work() {
     try {
       KubernetesSnapshot cluster = watch.read(System.currentTimeMillis());
       if (cluster == null) {
@@ -94,8 +94,9 @@ public final class ControllerMain {
       workedAtNanos = clock.getAsLong();
       hasWorked = true;
       return "";
-    } catch (PhialApi.UnreachableException e) {
-      // The nodes notice silence by themselves. A failure would reach them only once it is over.
+    } catch (PhialApi.UnreachableException | KubernetesWatch.TokenRejectedException e) {
+      // The nodes notice silence by themselves. A failure would reach them only once it is over, or
+      // would count against the successor of this pod.
       workedAtNanos = clock.getAsLong();
       hasWorked = false;
       return String.valueOf(e.getMessage());

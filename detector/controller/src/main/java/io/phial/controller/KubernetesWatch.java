@@ -15,6 +15,7 @@ import io.phial.controller.Workload.CronJob;
 import io.phial.controller.Workload.Job;
 import io.phial.controller.Workload.Service;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -39,6 +40,15 @@ final class KubernetesWatch {
   private static final long CHECK_MILLIS = 5_000;
   private static final long SETTLE_MILLIS = 60_000;
   private static final long DELETED_MILLIS = 60_000;
+
+  /** Kubernetes rejects the token of a pod that it has deleted, even while that pod still runs. */
+  static final class TokenRejectedException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    TokenRejectedException(Throwable cause) {
+      super("Kubernetes rejects the token of this pod", cause);
+    }
+  }
 
   private final KubernetesClient client;
   private final Store<Pod> pods = new Store<>("", "Pod", Pod::of);
@@ -90,6 +100,9 @@ final class KubernetesWatch {
       }
     } catch (KubernetesClientException e) {
       stop();
+      if (e.getCode() == HttpURLConnection.HTTP_UNAUTHORIZED) {
+        throw new TokenRejectedException(e);
+      }
       throw new IOException(
           e.getStatus() == null
               ? "the Kubernetes API server does not answer"
