@@ -93,7 +93,13 @@ final class DurableReportHandler extends ReportHandler {
       shard.onBeat(row, -1, nowNanos);
     }
     boolean isNew = announce(delivery, row, quiet.millis(), nowNanos);
-    return !isNew && sequence >= 0 && shard.isLost(row, sequence) ? Status.UNKNOWN : Reply.APPLIED;
+    if (!isNew && sequence >= 0 && shard.isLost(row, sequence)) {
+      return Status.UNKNOWN;
+    } else if (!isNew && sequence >= 0 && !shard.isOvertaken(row, sequence)) {
+      // The sender still waits, so no beat has followed. That gives the announcement a later date.
+      precedence.onDurableReport(shard.id(row), delivery, Priority.CHANGE);
+    }
+    return Reply.APPLIED;
   }
 
   boolean announce(Delivery delivery, int row, int millis, long nowNanos) {

@@ -25,6 +25,7 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.routing.StallDetector;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
 import io.phial.core.shard.VerdictChange;
@@ -443,7 +444,13 @@ public final class Owner {
     boolean isDone = reply instanceof Reply.Applied || (isRetirement(report) && isRetiredJob(row));
     boolean mayNeedStore = delivery.request() != 0 && isDone && !report.from().isAnonymous();
     row = mayNeedStore ? reports.rowOf(report.from()) : Shard.NONE;
-    if (row != Shard.NONE && (shard.jobs().contains(row) || isDurable(report) || hasWoken)) {
+    if (isNamedService(row) && mayLoseToEarlierBeat(delivery)) {
+      // It takes effect, since its sender may be gone. Only a repeat has a date that can be
+      // promised.
+      changed.add(shard.id(row));
+      saveChanges(nowNanos);
+      answer(delivery, Status.OUTDATED);
+    } else if (row != Shard.NONE && (shard.jobs().contains(row) || isDurable(report) || hasWoken)) {
       durableReports.put(++lastDurableReport, new UnconfirmedReport(delivery, reply));
       unsavedDurableReports.put(lastDurableReport, shard.id(row));
       saveChanges(nowNanos);
@@ -451,6 +458,19 @@ public final class Owner {
       saveChanges(nowNanos);
       answer(delivery, reply);
     }
+  }
+
+  /**
+   * Whether a durable report has waited in a stall, while a node out of reach may have heard its
+   * client. The report is dated by the start of that stall, so such a beat would seem later.
+   */
+  private boolean mayLoseToEarlierBeat(Delivery delivery) {
+    Report report = delivery.report();
+    return isDurable(report)
+        // A broker repeats no last will.
+        && !(report instanceof Report.Will)
+        && delivery.waitedNanos() > StallDetector.STALL_NANOS
+        && shard.blind().wasNodeAwayAfter(delivery.earliestNanos());
   }
 
   /** If a slow disk made a fleet register again, that storm would slow it further. */

@@ -117,7 +117,7 @@ final class ClusterFixture {
   Store disks = Store.UP;
 
   final List<Event> events = new ArrayList<>();
-  private final Map<String, ServiceState> states = new HashMap<>();
+  final Map<String, ServiceState> states = new HashMap<>();
   final Map<Integer, byte[]> timings = new HashMap<>();
 
   /** While false, a running node does not say what its disk has. */

@@ -15,13 +15,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.owner.ClusterFixture.Connection;
 import io.phial.core.owner.ClusterFixture.Store;
+import io.phial.core.record.ServiceState;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Message;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
 import io.phial.core.routing.Router;
+import io.phial.protocol.SessionTickets;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +50,29 @@ class DurableReportHandlerTest {
     f.pass(10);
     assertThat(replies).containsExactly(APPLIED);
     assertThat(f.records.get(ID).verdict()).isEqualTo(LEFT);
+  }
+
+  /** A node out of reach may have heard a beat during the stall, and that would seem later. */
+  @ParameterizedTest
+  @ValueSource(strings = {"goodbye", "failure", "silence", "silence in a datagram"})
+  void shouldConfirmAReportFromAStallOnlyAtItsRepeatWhileANodeIsAway(String kind) {
+    int session = f.n3.register(udp(1));
+    Report report =
+        switch (kind) {
+          case "goodbye" -> goodbye();
+          case "failure" -> new Report.Failure(new Sender.Named(ID), "disk full");
+          case "silence" -> http(udp(1), 60_000);
+          default -> new Report.Quiet(new Sender.Datagram(session, SessionTickets.NONE, 5), 60_000);
+        };
+    f.pass(2_000);
+    f.owner().owner.shard().nodesAway(Set.of("n4"));
+
+    assertThat(f.n3.request(report, SECOND)).containsExactly(Status.OUTDATED);
+    long stalledClock = ServiceState.clockOf(f.states.get(ID).version());
+    f.pass(250);
+    assertThat(f.n3.request(report)).singleElement().isInstanceOf(Reply.Applied.class);
+    assertThat(ServiceState.clockOf(f.states.get(ID).version()) - stalledClock)
+        .isGreaterThan(1_000_000);
   }
 
   @Test
