@@ -17,6 +17,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -101,6 +102,8 @@ public final class UptimeRecorder {
   /** Since when the rows of a running node have not arrived, or null. */
   private @Nullable Long strandedSinceNanos;
 
+  private List<String> stranded = List.of();
+
   private volatile boolean isRestart;
   private boolean isRunning;
   private boolean isProofDue;
@@ -181,11 +184,24 @@ public final class UptimeRecorder {
   }
 
   private synchronized void followStranded() {
-    if (replicatedStore.strandedNodes().isEmpty()) {
+    List<String> before = stranded;
+    stranded = replicatedStore.strandedNodes();
+    Set<String> away = replicatedStore.unmergedNodes();
+    if (before.stream().anyMatch(id -> !stranded.contains(id) && away.contains(id))) {
+      // That node may never return with its verdicts.
+      strandedTime().ifPresent(this::append);
+    }
+    if (stranded.isEmpty()) {
       strandedSinceNanos = null;
     } else if (strandedSinceNanos == null) {
       strandedSinceNanos = replicatedStore.loop().nowNanos() - Peers.TIMEOUT_MILLIS * MILLI;
     }
+  }
+
+  private Optional<Row> strandedTime() {
+    return Optional.ofNullable(strandedSinceNanos)
+        .filter(sinceNanos -> tickNanos - sinceNanos >= NAMED_MILLIS * MILLI)
+        .map(sinceNanos -> row(new Blind(BlindCause.LATE_REPORTS, sinceNanos, tickNanos)));
   }
 
   /** Writes the stop, if there was a start. */
@@ -205,10 +221,8 @@ public final class UptimeRecorder {
     if (isRunning) {
       rows.add(proof(RUNNING));
       blind.values().stream().filter(UptimeRecorder::isLong).forEach(one -> rows.add(row(one)));
-      if (strandedSinceNanos != null && tickNanos - strandedSinceNanos >= NAMED_MILLIS * MILLI) {
-        // This one is never written, because that node's verdicts will fill the time.
-        rows.add(row(new Blind(BlindCause.LATE_REPORTS, strandedSinceNanos, tickNanos)));
-      }
+      // A repair ends this one without a row, because that node's verdicts then fill the time.
+      strandedTime().ifPresent(rows::add);
     }
     return rows;
   }

@@ -38,6 +38,31 @@ class UptimeRecorderTest {
     assertThat(new UnknownPeriods(recorder.unwritten(), fromMillis, toMillis, 0).gaps()).isEmpty();
   }
 
+  @Test
+  void shouldKeepThatTimeUnknownIfTheNodeDiesBeforeItsRowsHaveArrived() {
+    var stores = new ReplicatedStoresFixture();
+    ReplicatedStore store = stores.node("n1").start().replicatedStore;
+    ReplicatedStoresFixture.Node other = stores.node("n2").start();
+    List<Row> rows = new ArrayList<>();
+    store.listen(rows::addAll);
+    var recorder = new UptimeRecorder(store, "n1", List::of);
+    recorder.start();
+    stores.pass(5_000);
+    other.isOnBus = false;
+    stores.pass(20_000);
+    long fromMillis = store.epochMillis();
+    stores.pass(10_000);
+    long toMillis = store.epochMillis();
+    stores.pass(2_000);
+    other.kill();
+    stores.pass(10_000);
+
+    rows.removeIf(row -> !row.text().kind().equals(UptimeRecorder.KIND));
+    rows.addAll(recorder.unwritten());
+    assertThat(new UnknownPeriods(rows, fromMillis, toMillis, 0).gaps())
+        .containsExactly(new UnknownPeriods.Gap(fromMillis, toMillis, UnknownPeriods.Cause.BLIND));
+  }
+
   @ParameterizedTest
   @ValueSource(longs = {5, 20})
   void shouldKeepTheBlindTimeOfANodeThatCrashesAfter20Seconds(long blindSeconds) {
