@@ -371,7 +371,8 @@ public final class Owner {
     } else if (state == SlotState.LOADING
         || state == SlotState.FOREIGN
         || (delivery.request() != 0 && durableReports.size() >= QUEUED_MAX)
-        || mayGetLost(report, nowNanos)) {
+        || mayGetLost(report, nowNanos)
+        || mayUndoSuccess(report, nowNanos)) {
       dropped += delivery.request() == 0 ? 1 : 0;
       answer(delivery, Status.NOT_NOW);
     } else {
@@ -404,6 +405,18 @@ public final class Owner {
     // Any other client must be heard at once, or it could be declared DEAD meanwhile.
     int row = reports.rowOf(report.from());
     return row == Shard.NONE || shard.verdict(row).isOver();
+  }
+
+  /**
+   * Whether a run starts of a job that is DEAD here, while a node that is back may have a success.
+   * The start would save the DEAD with a later date than that success.
+   */
+  private boolean mayUndoSuccess(Report report, long nowNanos) {
+    if (!(report instanceof Report.Run run) || run.step() != Report.Run.Step.START) {
+      return false;
+    }
+    int row = reports.rowOf(run.from());
+    return row != Shard.NONE && shard.verdict(row) == Verdict.DEAD && mayLackStates(nowNanos);
   }
 
   private void apply(Delivery delivery, boolean mayBeKnown, long nowNanos) {

@@ -81,6 +81,28 @@ class JobRunsTest {
   }
 
   @Test
+  void shouldHoldTheStartOfADeadJobBackWhileAnotherNodeMayHaveItsSuccess() {
+    report(HOURLY, SUCCESS);
+    ClientRecord succeeded = f.jobs.get(ID);
+    report(HOURLY, FAILURE);
+    f.pass(2_000);
+
+    f.mayLackStates = true;
+    List<Reply> replies =
+        f.n3.request(new Report.Run(HOURLY, Caller.UNKNOWN, START, 0, new byte[0]));
+    f.pass(1_000);
+    assertThat(replies).isEmpty();
+    f.jobs.put(ID, succeeded);
+    f.owner().owner.reloadJob(ID, f.now);
+    f.mayLackStates = false;
+    f.pass(2_000);
+
+    assertThat(replies).containsExactly(Reply.APPLIED);
+    assertThat(f.verdict()).isEqualTo(ALIVE);
+    assertThat(f.jobs.get(ID).startedEpochMillis()).isPositive();
+  }
+
+  @Test
   void shouldMeasureARunBetweenTheTimesThatItsReportsWereRead() {
     reportLate(START, 20_000);
     f.pass(3_000);
