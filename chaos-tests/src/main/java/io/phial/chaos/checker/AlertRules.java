@@ -10,6 +10,7 @@ import io.phial.chaos.checker.Notification.Reader;
 import io.phial.chaos.checker.Result.Finding;
 import io.phial.chaos.checker.Result.Rule;
 import io.phial.core.alert.Alert.Kind;
+import io.phial.core.alert.HealthSurvey;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -251,7 +252,9 @@ final class AlertRules {
         // The broker explains nothing about a client that does not use it.
         Predicate<Notification> fits =
             notice ->
-                notice.kind() == Kind.BLIND && (expected.mayBeDevice() || !isAboutBroker(notice));
+                (notice.kind() == Kind.BLIND && (expected.mayBeDevice() || !isAboutBroker(notice)))
+                    || (notice.reason().contains(HealthSurvey.UNCOPIED)
+                        && expected.wasLastJudgedBy(notice.subject(), wait.fromMillis()));
         // The node that hears a client in a minority reaches no receiver. The others miss the node.
         boolean isCutOff =
             expected.isCutOff(wait.fromMillis(), wait.fromMillis() + PROMISE_MILLIS)

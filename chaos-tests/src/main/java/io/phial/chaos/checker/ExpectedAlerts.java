@@ -236,6 +236,11 @@ final class ExpectedAlerts {
             .isPresent();
   }
 
+  boolean wasLastJudgedBy(String node, long atMillis) {
+    Event last = lastEventAt(atMillis);
+    return last != null && last.key().startsWith(node + "/");
+  }
+
   /**
    * True if the client is a job, has not started, or is DEAD or LEFT and has done nothing since.
    */

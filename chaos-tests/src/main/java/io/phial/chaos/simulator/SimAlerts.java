@@ -235,6 +235,7 @@ final class SimAlerts implements AlertEvaluator.Port {
         counts.groups(),
         process.gossip().members(),
         process.replicatedStore.nodes().ids(),
+        process.replicatedStore.uncopiedNodes(),
         process.expectations.table.expected(),
         id -> false,
         process.gossip().majority() ? seen : Coverage.MINORITY,

@@ -196,6 +196,7 @@ final class Week implements PhialApi {
         groups,
         List.of(),
         Set.of(),
+        Set.of(),
         ExpectedSet.NOTHING,
         id -> false,
         HealthSurvey.Coverage.WHOLE,

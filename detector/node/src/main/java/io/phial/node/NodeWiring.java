@@ -252,7 +252,7 @@ final class NodeWiring {
             expectationCounts,
             certificates,
             machines,
-            replicatedStore.nodes(),
+            replicatedStore,
             this::problems,
             delivery::receiverNames);
     alerts =

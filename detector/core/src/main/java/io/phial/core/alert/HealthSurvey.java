@@ -43,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  * @param nodes the nodes as gossip sees them
  * @param remembered the nodes that count for a majority; a restart of all nodes does not forget
  *     them
+ * @param uncopied the nodes that have run for a while without passing on their reports
  * @param isRemoved whether an id is that of a machine that no longer exists
  * @param machineWatch who may find that a lost machine explains the silence of a node
  */
@@ -53,10 +54,15 @@ public record HealthSurvey(
     List<Group> groups,
     List<PeerStatus> nodes,
     Set<String> remembered,
+    Set<String> uncopied,
     ExpectedSet expected,
     Predicate<String> isRemoved,
     Coverage coverage,
     MachineWatch machineWatch) {
+
+  /** What the alert about a lost node says if only that node may know some clients. */
+  public static final String UNCOPIED =
+      ", and its newest clients may not be monitored, because it could not pass them on";
 
   // How long each condition must last before it is worth an alert.
   private static final long WAKING_MILLIS = 500;
@@ -241,7 +247,7 @@ public record HealthSurvey(
     for (PeerStatus node : nodes) {
       PeerState state = node.state();
       if (state == PeerState.DEAD || state == PeerState.UNREACHABLE) {
-        String reason = "this node is " + state + fateOfClients(state) + "; " + node.reason();
+        String reason = "this node is " + state + fateOfClients(node) + "; " + node.reason();
         long pendingMillis =
             Math.max(
                 state == PeerState.DEAD ? LOST_MILLIS : PROBLEM_MILLIS,
@@ -282,11 +288,13 @@ public record HealthSurvey(
         .toList();
   }
 
-  private String fateOfClients(PeerState state) {
-    if (coverage == Coverage.WHOLE) {
+  private String fateOfClients(PeerStatus node) {
+    if (uncopied.contains(node.node().id())) {
+      return UNCOPIED;
+    } else if (coverage == Coverage.WHOLE) {
       return ", but all clients are still monitored";
     }
-    return coverage == Coverage.PARTIAL && state == PeerState.DEAD
+    return coverage == Coverage.PARTIAL && node.state() == PeerState.DEAD
         ? ", and the other nodes are taking over its clients"
         : ", and its clients may not be monitored";
   }

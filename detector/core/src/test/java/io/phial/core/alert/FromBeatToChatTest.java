@@ -167,6 +167,7 @@ class FromBeatToChatTest {
         groups,
         nodes,
         Set.of(),
+        Set.of(),
         health.expected(),
         id -> false,
         coverage,

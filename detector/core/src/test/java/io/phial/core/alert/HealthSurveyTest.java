@@ -50,6 +50,7 @@ class HealthSurveyTest {
         List.of(),
         nodes,
         Set.of(),
+        Set.of("uncopied"),
         ExpectedSet.NOTHING,
         id -> false,
         coverage,
@@ -76,6 +77,7 @@ class HealthSurveyTest {
             List.of(
                 new PeerStatus(second, 1, PeerState.ALIVE, 0, 0, 0, true, true, false, false, "")),
             Set.of("n1", "n2", "n3"),
+            Set.of(),
             ExpectedSet.NOTHING,
             id -> false,
             coverage,
@@ -194,6 +196,7 @@ class HealthSurveyTest {
             List.of(),
             List.of(),
             Set.of(remembered.split(" ")),
+            Set.of(),
             ExpectedSet.NOTHING,
             id -> false,
             Coverage.PARTIAL,
@@ -251,17 +254,18 @@ class HealthSurveyTest {
 
   @ParameterizedTest
   @CsvSource({
-    "WHOLE, DEAD, but all clients are still monitored",
-    "PARTIAL, DEAD, and the other nodes are taking over its clients",
-    "PARTIAL, UNREACHABLE, and its clients may not be monitored",
-    "MINORITY, DEAD, and its clients may not be monitored"
+    "n2, WHOLE, DEAD, but all clients are still monitored",
+    "n2, PARTIAL, DEAD, and the other nodes are taking over its clients",
+    "n2, PARTIAL, UNREACHABLE, and its clients may not be monitored",
+    "n2, MINORITY, DEAD, and its clients may not be monitored",
+    "uncopied, WHOLE, DEAD, 'and its newest clients may not be monitored, because it could not pass them on'"
   })
   void shouldSayWhetherTheClientsOfALostNodeAreMonitored(
-      Coverage coverage, PeerState state, String words) {
+      String id, Coverage coverage, PeerState state, String words) {
     var at = new Endpoint("10.0.0.2", 7946);
     var lost =
         new PeerStatus(
-            new NodeInfo("n2", "", at, at, at, at, 1),
+            new NodeInfo(id, "", at, at, at, at, 1),
             1,
             state,
             10,

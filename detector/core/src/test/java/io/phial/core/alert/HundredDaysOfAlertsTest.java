@@ -282,6 +282,7 @@ class HundredDaysOfAlertsTest {
             List.of(),
             List.of(),
             Set.of(),
+            Set.of(),
             health.expected(),
             id -> false,
             isCutOff ? Coverage.MINORITY : Coverage.WHOLE,

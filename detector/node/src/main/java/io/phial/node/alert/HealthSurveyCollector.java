@@ -26,6 +26,7 @@ import io.phial.node.owner.Shards;
 import io.phial.node.query.ClusterQueries;
 import io.phial.node.query.ExpectationCounts;
 import io.phial.node.replication.QuorumMembers;
+import io.phial.node.replication.ReplicatedStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -68,7 +69,7 @@ public final class HealthSurveyCollector {
   private final Machines machines;
   private final MachineWatch machineWatch;
   private final Shards shards;
-  private final QuorumMembers quorum;
+  private final ReplicatedStore replicatedStore;
   private final Supplier<List<NodeProblem>> problems;
   private final Supplier<List<String>> receivers;
   private final NodeProblem.Ages ages = new NodeProblem.Ages();
@@ -85,13 +86,13 @@ public final class HealthSurveyCollector {
       ExpectationCounts counts,
       CertificateExpiries certificates,
       Machines machines,
-      QuorumMembers quorum,
+      ReplicatedStore replicatedStore,
       Supplier<List<NodeProblem>> problems,
       Supplier<List<String>> receivers) {
     this.certificates = certificates;
     this.machines = machines;
     this.machineWatch = machineWatch(config.auth());
-    this.quorum = quorum;
+    this.replicatedStore = replicatedStore;
     this.vertx = vertx;
     this.selfId = config.node().id();
     this.bus = bus;
@@ -241,6 +242,7 @@ public final class HealthSurveyCollector {
       }
     }
     GossipLoop.Snapshot gossip = members.all();
+    QuorumMembers quorum = replicatedStore.nodes();
     boolean isPartial = queries.isPartial(answers, Answer::slots) || counted.partial();
     Coverage seen = isPartial ? Coverage.PARTIAL : Coverage.WHOLE;
     return new HealthSurvey(
@@ -253,6 +255,7 @@ public final class HealthSurveyCollector {
             .filter(it -> quorum.whoDeclaredGone(it.node().id()) == null)
             .toList(),
         quorum.ids(),
+        replicatedStore.uncopiedNodes(),
         expectations.expectedGroups(),
         machines::isRemoved,
         gossip.majority() && !expectations.mayBeOutdated() ? seen : Coverage.MINORITY,

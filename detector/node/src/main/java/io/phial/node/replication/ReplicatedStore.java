@@ -20,10 +20,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -67,6 +70,9 @@ public final class ReplicatedStore {
    */
   private static final long READ_MILLIS_MAX = 1_000;
 
+  /** A node that hangs or returns is stranded for a moment too. */
+  private static final int STRANDED_TICKS_MIN = 3;
+
   private static final long SPREAD_MILLIS = 60_000;
   private static final long EXPIRE_TICKS = 600;
   private static final long LEAVE_NANOS_MAX = 2 * SECOND;
@@ -105,6 +111,9 @@ public final class ReplicatedStore {
   private final PartitionRecovery recovery;
   private final WriteQuorums writeQuorums;
   private final List<Consumer<List<Row>>> listeners = new CopyOnWriteArrayList<>();
+
+  /** For how many ticks each node has been stranded. An entry stays until its rows have come. */
+  private final Map<String, Integer> strandedTicks = new ConcurrentHashMap<>();
 
   // This object's lock guards these four.
   private final ArrayDeque<Row> unsent = new ArrayDeque<>();
@@ -208,6 +217,9 @@ public final class ReplicatedStore {
     }
     antiEntropy.onTick();
     recovery.onTick(nodes.ids(), hasMajority(), clock(), antiEntropy::completeClock);
+    List<String> stranded = strandedNodes();
+    strandedTicks.keySet().removeIf(id -> !stranded.contains(id) && !unmergedNodes().contains(id));
+    stranded.forEach(id -> strandedTicks.merge(id, 1, Integer::sum));
     if (refillTicks > 0 && nodes.isCaughtUp()) {
       refillTicks = peers.ids().stream().anyMatch(antiEntropy::isAhead) ? refillTicks - 1 : 0;
     }
@@ -679,6 +691,17 @@ public final class ReplicatedStore {
         .filter(id -> recovery.unmerged().contains(id) || antiEntropy.isUnanswered(id))
         .filter(id -> nodes.ids().contains(id))
         .toList();
+  }
+
+  /**
+   * Returns the nodes that have run for a while without passing on their rows, and still have not.
+   * Unlike a {@linkplain #strandedNodes stranded} one, they may be out of reach by now.
+   */
+  public Set<String> uncopiedNodes() {
+    return strandedTicks.entrySet().stream()
+        .filter(it -> it.getValue() >= STRANDED_TICKS_MIN)
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toSet());
   }
 
   /** Returns whether other nodes may have history that this one lacks. On the loop. */

@@ -143,6 +143,7 @@ class AlertEvaluatorTest {
               groups,
               List.of(),
               Set.of(),
+              Set.of(),
               ExpectedSet.NOTHING,
               any -> false,
               process.isCutOff && !countsOnMajority

@@ -165,6 +165,26 @@ final class ServiceRowsTest {
   }
 
   @Test
+  void shouldRememberWhoseRowsDidNotArriveBeforeItWentAway() {
+    stores.pass(5_000);
+    n2.isCutOff = true;
+    stores.pass(30_000);
+    assertThat(n1.replicatedStore.uncopiedNodes()).isEmpty();
+
+    n2.isOnBus = false;
+    n2.isCutOff = false;
+    stores.pass(10_000);
+    n2.isCutOff = true;
+    stores.pass(30_000);
+    assertThat(n1.replicatedStore.uncopiedNodes()).containsExactly("n2");
+
+    n2.isOnBus = true;
+    n2.isCutOff = false;
+    stores.pass(7_000);
+    assertThat(n1.replicatedStore.uncopiedNodes()).isEmpty();
+  }
+
+  @Test
   void shouldKnowWhoseRowsDoNotArriveAlthoughGossipHasAlwaysReachedIt() {
     stores.pass(5_000);
     n2.isOnBus = false;
