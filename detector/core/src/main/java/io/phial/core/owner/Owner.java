@@ -268,7 +268,7 @@ public final class Owner {
   /** The durable reports that wait for the disks, by number. */
   private final Map<Long, UnconfirmedReport> durableReports = new HashMap<>();
 
-  private record UnconfirmedReport(Delivery delivery, Reply reply) {}
+  private record UnconfirmedReport(Delivery delivery, Reply reply, boolean isDatedEarly) {}
 
   private final int[] batchRows = new int[BEATS_PER_BATCH];
   private final int[] batchSessions = new int[BEATS_PER_BATCH];
@@ -434,6 +434,7 @@ public final class Owner {
     if (needsDate && isNamedService(row)) {
       version(row, nowNanos);
     }
+    boolean isDatedEarly = mayFollowUnknownBeat(delivery, row);
     int verdictsBefore = verdicts.size();
     Reply reply = reports.apply(delivery, row, mayBeKnown, nowNanos);
     if (nowNanos - delivery.earliestNanos() > BlindPeriods.LATE_NANOS
@@ -449,7 +450,7 @@ public final class Owner {
       reply = Status.NOT_NOW;
     }
     if (needsDate) {
-      date(delivery, reports.rowOf(report.from()), nowNanos);
+      date(delivery, reply, reports.rowOf(report.from()), nowNanos);
     }
     // The next owner must not go on excusing a client that has ended its silence.
     boolean hasWoken = shard.takeWoken(changed);
@@ -457,14 +458,10 @@ public final class Owner {
     boolean isDone = reply instanceof Reply.Applied || (isRetirement(report) && isRetiredJob(row));
     boolean mayNeedStore = delivery.request() != 0 && isDone && !report.from().isAnonymous();
     row = mayNeedStore ? reports.rowOf(report.from()) : Shard.NONE;
-    if (isNamedService(row) && mayLoseToEarlierBeat(delivery)) {
-      // It takes effect, since its sender may be gone. Only a repeat has a date that can be
-      // promised.
-      changed.add(shard.id(row));
-      saveChanges(nowNanos);
-      answer(delivery, Status.OUTDATED);
-    } else if (row != Shard.NONE && (shard.jobs().contains(row) || isDurable(report) || hasWoken)) {
-      durableReports.put(++lastDurableReport, new UnconfirmedReport(delivery, reply));
+    if (row != Shard.NONE && (shard.jobs().contains(row) || isDurable(report) || hasWoken)) {
+      durableReports.put(
+          ++lastDurableReport,
+          new UnconfirmedReport(delivery, reply, isDatedEarly && isNamedService(row)));
       unsavedDurableReports.put(lastDurableReport, shard.id(row));
       saveChanges(nowNanos);
     } else {
@@ -474,16 +471,16 @@ public final class Owner {
   }
 
   /**
-   * Whether a durable report has waited in a stall, while a node out of reach may have heard its
-   * client. The report is dated by the start of that stall, so such a beat would seem later.
+   * Whether a durable report has waited in a stall, during which its client may have beaten at
+   * another node. The report is dated by the start of that stall, so such a beat would seem later.
    */
-  private boolean mayLoseToEarlierBeat(Delivery delivery) {
+  private boolean mayFollowUnknownBeat(Delivery delivery, int row) {
     Report report = delivery.report();
     return isDurable(report)
         // A broker repeats no last will.
         && !(report instanceof Report.Will)
         && delivery.waitedNanos() > StallDetector.STALL_NANOS
-        && shard.blind().wasNodeAwayAfter(delivery.earliestNanos());
+        && !reports.senders.hasStayedConnected(delivery, row);
   }
 
   /** If a slow disk made a fleet register again, that storm would slow it further. */
@@ -494,9 +491,17 @@ public final class Owner {
         && nowNanos - loadSinceNanos < BlindPeriods.ALERT_AFTER_NANOS;
   }
 
-  private void date(Delivery delivery, int row, long nowNanos) {
-    boolean isDurable = isNamedService(row) && precedence.isLast(shard.id(row), delivery);
-    if (isDurable || (isNamedService(row) && shard.versions().hasNewBeat(row))) {
+  private void date(Delivery delivery, Reply reply, int row, long nowNanos) {
+    if (!isNamedService(row)) {
+      return;
+    }
+    // The copy of an end changes nothing, but is confirmed too, and may have the later date.
+    boolean isEnd =
+        reply instanceof Reply.Applied
+            && isDurable(delivery.report())
+            && shard.verdict(row).isOver();
+    boolean isDurable = isEnd || precedence.isLast(shard.id(row), delivery);
+    if (isDurable || shard.versions().hasNewBeat(row)) {
       // Another owner may have dated the beat just before it by its arrival, which is a bit later.
       long atNanos = delivery.earliestNanos() + (isDurable ? ReportPrecedence.LATE_NANOS : 0);
       shard.versions().onReport(row, clockAt(Nanos.earlier(atNanos, nowNanos), nowNanos));
@@ -806,7 +811,11 @@ public final class Owner {
   private void answerDurableReport(long durableReport, @Nullable Reply instead) {
     UnconfirmedReport waiting = durableReports.remove(durableReport);
     if (waiting != null) {
-      answer(waiting.delivery, instead == null ? waiting.reply : instead);
+      // A node that is out of reach may have a beat that undoes it. A repeat has a later date.
+      boolean mayBeUndone =
+          waiting.isDatedEarly && shard.blind().wasNodeAwayAfter(waiting.delivery.earliestNanos());
+      Reply reply = mayBeUndone ? Status.OUTDATED : waiting.reply;
+      answer(waiting.delivery, instead == null ? reply : instead);
     }
   }
 

@@ -10,6 +10,7 @@ import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Sender;
+import io.phial.core.routing.StallDetector;
 import io.phial.core.shard.Shard;
 import io.phial.core.spec.ClientSpec;
 import java.util.Set;
@@ -64,6 +65,14 @@ final class SenderTracker {
   boolean isFromHolder(Delivery delivery, int row) {
     return delivery.report().from() instanceof Sender.Connected from
         && isHeldBy(row, delivery.origin(), from.number());
+  }
+
+  /** Whether a report's connection is clearly older than the stall in which it has waited. */
+  boolean hasStayedConnected(Delivery delivery, int row) {
+    ActiveConnection holder = holder(row);
+    return holder != null
+        && isFromHolder(delivery, row)
+        && delivery.earliestNanos() - holder.openedNanos > StallDetector.STALL_NANOS;
   }
 
   /** Whether the report comes from a connection, and another one speaks for the client. */

@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -73,6 +74,49 @@ class DurableReportHandlerTest {
     assertThat(f.n3.request(report)).singleElement().isInstanceOf(Reply.Applied.class);
     assertThat(ServiceState.clockOf(f.states.get(ID).version()) - stalledClock)
         .isGreaterThan(1_000_000);
+  }
+
+  /** A node that wakes has the gossip from before its stall. */
+  @Test
+  void shouldNotConfirmItIfTheOwnerMissesANodeOnlyWhileItSaves() {
+    f.n3.request(http(udp(1)));
+    f.pass(2_000);
+    f.store = Store.SLOW;
+    List<Reply> replies = f.n3.request(goodbye(), SECOND);
+    f.owner().owner.shard().nodesAway(Set.of("n4"));
+    f.store = Store.UP;
+    f.pass(10);
+
+    assertThat(replies).containsExactly(Status.OUTDATED);
+    assertThat(f.records.get(ID).verdict()).isEqualTo(LEFT);
+  }
+
+  @Test
+  void shouldDateAReportFromAStallByARepeatThatAnotherNodeHasReadMeanwhile() {
+    f.n3.request(http(udp(1)));
+    f.pass(5_000);
+    f.n3.request(goodbye(), 4 * SECOND);
+    long stalledClock = ServiceState.clockOf(f.states.get(ID).version());
+
+    assertThat(f.n2.request(goodbye(), SECOND / 2)).containsExactly(APPLIED);
+    assertThat(ServiceState.clockOf(f.states.get(ID).version()) - stalledClock)
+        .isGreaterThan(3_000_000);
+  }
+
+  /** A refusal would close the connection, and many clients then reconnect by themselves. */
+  @ParameterizedTest
+  @CsvSource({"5000, true", "0, false"})
+  void shouldConfirmAReportFromAStallIfItsClientHasStayedConnected(
+      int connectedMillis, boolean isConfirmed) {
+    Connection connection = f.n3.connect(tcp(1));
+    f.pass(connectedMillis / 2);
+    connection.beat();
+    f.pass(connectedMillis / 2);
+    f.owner().owner.shard().nodesAway(Set.of("n4"));
+
+    assertThat(f.n3.request(new Report.Failure(connection.routed.sender(), ""), SECOND))
+        .containsExactly(isConfirmed ? APPLIED : Status.OUTDATED);
+    assertThat(f.verdict()).isEqualTo(DEAD);
   }
 
   @Test
