@@ -261,7 +261,12 @@ final class MqttConnection extends RequestReplyConnection {
       counters().gone.increment();
       String reason = LineParser.reason(publish.payload().toString(StandardCharsets.UTF_8));
       // Stay connected. Most libraries would reconnect at once, and that counts as a beat.
-      reportLast(from -> new Report.Failure(from, reason));
+      if (publish.fixedHeader().qosLevel() == MqttQoS.AT_MOST_ONCE) {
+        // Even if it is refused, because the client would not repeat it.
+        var unused = release(from -> new Report.Failure(from, reason));
+      } else {
+        reportLast(from -> new Report.Failure(from, reason));
+      }
       return 0;
     }
     if (!clientId.equals(Topics.beatOf(topic)) || !hasClient()) {

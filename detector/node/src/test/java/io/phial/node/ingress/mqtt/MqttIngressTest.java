@@ -390,6 +390,18 @@ class MqttIngressTest {
     assertThat(client.atEnd()).isTrue();
   }
 
+  /** A device would reconnect without repeating it, and so undo its failure. */
+  @Test
+  void shouldStayConnectedIfAFailureWithQos0IsNotConfirmed() throws Exception {
+    sink.withholding = true;
+    Client client = connect311("dev", 60, "");
+    client.read(4);
+    client.send(publish("phial/gone/dev", 0, "dry"));
+    sink.reply(Reply.Status.OUTDATED);
+    client.send("c000");
+    assertThat(client.read(2)).isEqualTo("d000");
+  }
+
   @Test
   void shouldSayThatTheIdIsAJob() throws Exception {
     String grace = "26" + hex16("phial-grace") + hex16("1m");
