@@ -2,6 +2,7 @@ package io.phial.node.availability;
 
 import static io.phial.common.Nanos.MILLI;
 
+import io.phial.common.Nanos;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.BlindPeriods;
 import io.phial.core.replication.ReplicationLane;
@@ -21,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -186,10 +188,9 @@ public final class UptimeRecorder {
   private synchronized void followStranded() {
     List<String> before = stranded;
     stranded = replicatedStore.strandedNodes();
-    Set<String> away = replicatedStore.unmergedNodes();
-    if (before.stream().anyMatch(id -> !stranded.contains(id) && away.contains(id))) {
+    if (!before.stream().allMatch(replicatedStore::reaches)) {
       // That node may never return with its verdicts.
-      strandedTime().ifPresent(this::append);
+      strandedTime().map(this::row).ifPresent(this::append);
     }
     if (stranded.isEmpty()) {
       strandedSinceNanos = null;
@@ -198,10 +199,10 @@ public final class UptimeRecorder {
     }
   }
 
-  private Optional<Row> strandedTime() {
+  private Optional<Blind> strandedTime() {
     return Optional.ofNullable(strandedSinceNanos)
         .filter(sinceNanos -> tickNanos - sinceNanos >= NAMED_MILLIS * MILLI)
-        .map(sinceNanos -> row(new Blind(BlindCause.LATE_REPORTS, sinceNanos, tickNanos)));
+        .map(sinceNanos -> new Blind(BlindCause.LATE_REPORTS, sinceNanos, tickNanos));
   }
 
   /** Writes the stop, if there was a start. */
@@ -209,6 +210,7 @@ public final class UptimeRecorder {
     if (isRunning) {
       tick();
       blind.values().forEach(this::write);
+      strandedTime().map(this::row).ifPresent(this::append);
       prove(STOPPED);
       isRunning = false;
     }
@@ -222,7 +224,7 @@ public final class UptimeRecorder {
       rows.add(proof(RUNNING));
       blind.values().stream().filter(UptimeRecorder::isLong).forEach(one -> rows.add(row(one)));
       // A repair ends this one without a row, because that node's verdicts then fill the time.
-      strandedTime().ifPresent(rows::add);
+      strandedTime().map(this::row).ifPresent(rows::add);
     }
     return rows;
   }
@@ -290,9 +292,8 @@ public final class UptimeRecorder {
       }
     }
     Map<BlindCause, Long> ongoing = new EnumMap<>(BlindCause.class);
-    blind.values().stream()
-        .filter(this::needsRow)
-        .forEach(one -> ongoing.put(one.cause, one.sinceNanos));
+    Stream.concat(blind.values().stream().filter(this::needsRow), strandedTime().stream())
+        .forEach(one -> ongoing.merge(one.cause, one.sinceNanos, Nanos::earlier));
     if (!ongoing.keySet().equals(ongoingSinceNanos.keySet())) {
       ongoingSinceNanos = ongoing;
       prove(RUNNING);

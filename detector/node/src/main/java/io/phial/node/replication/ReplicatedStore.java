@@ -685,6 +685,11 @@ public final class ReplicatedStore {
     return recovery.unmerged();
   }
 
+  /** Returns whether gossip reaches another node. */
+  public boolean reaches(String node) {
+    return peers.ids().contains(node);
+  }
+
   /** Returns the quorum members that gossip reaches, but whose rows do not arrive. On the loop. */
   public List<String> strandedNodes() {
     return peers.ids().stream()

@@ -17,35 +17,24 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class UptimeRecorderTest {
-  @Test
-  void shouldCountTimeAsUnknownOnlyUntilTheRowsOfARunningNodeHaveArrived() {
-    var stores = new ReplicatedStoresFixture();
-    ReplicatedStore store = stores.node("n1").start().replicatedStore;
-    ReplicatedStoresFixture.Node other = stores.node("n2").start();
-    var recorder = new UptimeRecorder(store, "n1", List::of);
-    recorder.start();
-    stores.pass(5_000);
-    other.isOnBus = false;
-    stores.pass(20_000);
-    long fromMillis = store.epochMillis();
-    stores.pass(10_000);
-    long toMillis = store.epochMillis();
-
-    assertThat(new UnknownPeriods(recorder.unwritten(), fromMillis, toMillis, 0).gaps())
-        .containsExactly(new UnknownPeriods.Gap(fromMillis, toMillis, UnknownPeriods.Cause.BLIND));
-    other.isOnBus = true;
-    stores.pass(10_000);
-    assertThat(new UnknownPeriods(recorder.unwritten(), fromMillis, toMillis, 0).gaps()).isEmpty();
-  }
-
-  @Test
-  void shouldKeepThatTimeUnknownIfTheNodeDiesBeforeItsRowsHaveArrived() {
+  @ParameterizedTest
+  @CsvSource({
+    "nothing, true",
+    "repair, false",
+    "its death, true",
+    "its death between two timers, true",
+    "own stop, true",
+    "own crash, true"
+  })
+  void shouldCountTimeAsUnknownUntilTheRowsOfARunningNodeHaveArrived(
+      String event, boolean isUnknown) {
     var stores = new ReplicatedStoresFixture();
     ReplicatedStore store = stores.node("n1").start().replicatedStore;
     ReplicatedStoresFixture.Node other = stores.node("n2").start();
     List<Row> rows = new ArrayList<>();
-    store.listen(rows::addAll);
+    store.listen(news -> news.forEach(row -> rows.add(0, row)));
     var recorder = new UptimeRecorder(store, "n1", List::of);
+    stores.pass(500);
     recorder.start();
     stores.pass(5_000);
     other.isOnBus = false;
@@ -53,14 +42,26 @@ class UptimeRecorderTest {
     long fromMillis = store.epochMillis();
     stores.pass(10_000);
     long toMillis = store.epochMillis();
-    stores.pass(2_000);
-    other.kill();
+    stores.pass(event.endsWith("timers") ? 2_750 : 2_250);
+    rows.removeIf(row -> !row.text().kind().equals(UptimeRecorder.KIND));
+
+    switch (event) {
+      case "repair" -> other.isOnBus = true;
+      case "its death", "its death between two timers" -> other.kill();
+      case "own stop" -> recorder.stop();
+      case "own crash" -> {
+        recorder = new UptimeRecorder(store, "n1", List::of);
+        recorder.onPrevious(List.copyOf(rows), store.epochMillis());
+      }
+      default -> {}
+    }
     stores.pass(10_000);
 
     rows.removeIf(row -> !row.text().kind().equals(UptimeRecorder.KIND));
     rows.addAll(recorder.unwritten());
+    var gap = new UnknownPeriods.Gap(fromMillis, toMillis, UnknownPeriods.Cause.BLIND);
     assertThat(new UnknownPeriods(rows, fromMillis, toMillis, 0).gaps())
-        .containsExactly(new UnknownPeriods.Gap(fromMillis, toMillis, UnknownPeriods.Cause.BLIND));
+        .isEqualTo(isUnknown ? List.of(gap) : List.of());
   }
 
   @ParameterizedTest
