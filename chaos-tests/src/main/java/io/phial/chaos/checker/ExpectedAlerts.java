@@ -149,7 +149,7 @@ final class ExpectedAlerts {
     long crashes =
         acts.stream()
             .filter(act -> act.beginMillis() <= untilMillis)
-            .filter(act -> ENDS_OF_RUNS.contains(act.action()) || isSlowRoam(act))
+            .filter(act -> ENDS_OF_RUNS.contains(act.action()) || isSlowRoam(act) || isLostEnd(act))
             .count();
     // A client also ends its connection when it gives up on a slow node, and in a partition.
     crashes += failovers(untilMillis);
@@ -161,6 +161,12 @@ final class ExpectedAlerts {
         || hasNotSucceededSinceDeath(fromMillis, untilMillis)
         || LongStream.iterate(untilMillis, at -> at >= fromMillis, at -> at - SAMPLE_MILLIS)
             .anyMatch(at -> truth.isTrue(DEAD, at) || (isExpected && truth.isTrue(LEFT, at)));
+  }
+
+  /** If no node gets a goodbye or an announced silence, the next start looks like a restart. */
+  private static boolean isLostEnd(Act act) {
+    return (act.action() == Action.GOODBYE || act.action() == Action.QUIET)
+        && !act.isAcknowledged();
   }
 
   /** The keep-alive of its old connection runs out while the client looks for a node. */
