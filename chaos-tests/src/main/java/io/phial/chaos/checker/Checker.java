@@ -686,9 +686,15 @@ public final class Checker {
           && (death.isBy(outage.fault().node()) || death.isBy(outage.fault().peer()))
           && !death.isBy(nodeAt(death.atMillis()));
     }
+    // Once the network is whole, any client may reach the minority before the sides have merged.
+    boolean hasMovedThere =
+        !outage.cutsOffJudgeOf(death)
+            && death.atMillis() > outage.healedMillis()
+            && outage.fault().hits(nodeAt(death.atMillis()));
+    boolean isWithMinority = Story.isWithMinority(id) || hasMovedThere;
     return outage.is(NodeFault.Kind.PARTITION)
-        && outage.cutsOffJudgeOf(death) != Story.isWithMinority(id)
-        && (isJob() || Story.isWithMinority(id) || outage.extent() != History.Extent.SINGLE);
+        && outage.cutsOffJudgeOf(death) != isWithMinority
+        && (isJob() || isWithMinority || outage.extent() != History.Extent.SINGLE);
   }
 
   /** Returns the node that has last answered the client. */
