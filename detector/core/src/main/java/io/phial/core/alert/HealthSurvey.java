@@ -289,14 +289,15 @@ public record HealthSurvey(
   }
 
   private String fateOfClients(PeerStatus node) {
-    if (uncopied.contains(node.node().id())) {
+    if (coverage == Coverage.MINORITY
+        || (coverage == Coverage.PARTIAL && node.state() != PeerState.DEAD)) {
+      return ", and its clients may not be monitored";
+    } else if (uncopied.contains(node.node().id())) {
       return UNCOPIED;
-    } else if (coverage == Coverage.WHOLE) {
-      return ", but all clients are still monitored";
     }
-    return coverage == Coverage.PARTIAL && node.state() == PeerState.DEAD
-        ? ", and the other nodes are taking over its clients"
-        : ", and its clients may not be monitored";
+    return coverage == Coverage.WHOLE
+        ? ", but all clients are still monitored"
+        : ", and the other nodes are taking over its clients";
   }
 
   /** Returns whether this node has lost both its majority and Kubernetes, as on a dark machine. */

@@ -258,6 +258,7 @@ class HealthSurveyTest {
     "n2, PARTIAL, DEAD, and the other nodes are taking over its clients",
     "n2, PARTIAL, UNREACHABLE, and its clients may not be monitored",
     "n2, MINORITY, DEAD, and its clients may not be monitored",
+    "uncopied, MINORITY, DEAD, and its clients may not be monitored",
     "uncopied, WHOLE, DEAD, 'and its newest clients may not be monitored, because it could not pass them on'"
   })
   void shouldSayWhetherTheClientsOfALostNodeAreMonitored(
