@@ -99,6 +99,13 @@ public abstract class ClientConnection extends NettyConnection
     }
   }
 
+  /** Likewise, if the protocol acknowledges nothing. A refusal leaves the connection open. */
+  protected final void reportQuietWithoutAck(int millis) {
+    if (client != null) {
+      var unused = client.request(from -> new Report.Quiet(from, millis));
+    }
+  }
+
   /** Sends a report that may be lost. */
   protected final void report(Function<Sender, Report> report) {
     if (client != null) {

@@ -261,8 +261,7 @@ final class MqttConnection extends RequestReplyConnection {
       counters().gone.increment();
       String reason = LineParser.reason(publish.payload().toString(StandardCharsets.UTF_8));
       // Stay connected. Most libraries would reconnect at once, and that counts as a beat.
-      if (publish.fixedHeader().qosLevel() == MqttQoS.AT_MOST_ONCE) {
-        // Even if it is refused, because the client would not repeat it.
+      if (isNeverRepeated(publish)) {
         var unused = release(from -> new Report.Failure(from, reason));
       } else {
         reportLast(from -> new Report.Failure(from, reason));
@@ -281,6 +280,11 @@ final class MqttConnection extends RequestReplyConnection {
     return 0;
   }
 
+  /** Refusing such a message would only make its client reconnect, which undoes the report. */
+  private static boolean isNeverRepeated(MqttPublishMessage publish) {
+    return publish.fixedHeader().qosLevel() == MqttQoS.AT_MOST_ONCE;
+  }
+
   private int silence(MqttPublishMessage publish) {
     try {
       String duration = publish.payload().toString(StandardCharsets.US_ASCII);
@@ -288,7 +292,11 @@ final class MqttConnection extends RequestReplyConnection {
           ingress.profiles().quietMillis(Objects.requireNonNull(parameters).profile(), duration);
       counters().beats.increment();
       silent = true;
-      reportQuiet(millis);
+      if (isNeverRepeated(publish)) {
+        reportQuietWithoutAck(millis);
+      } else {
+        reportQuiet(millis);
+      }
       return 0;
     } catch (BeatUrlParameters.InvalidParameterException e) {
       counters().malformed.increment();

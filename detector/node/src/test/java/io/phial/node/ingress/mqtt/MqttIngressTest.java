@@ -390,13 +390,15 @@ class MqttIngressTest {
     assertThat(client.atEnd()).isTrue();
   }
 
-  /** A device would reconnect without repeating it, and so undo its failure. */
-  @Test
-  void shouldStayConnectedIfAFailureWithQos0IsNotConfirmed() throws Exception {
+  /** A device would reconnect without repeating it, and so undo its report. */
+  @ParameterizedTest
+  @CsvSource({"gone, dry", "quiet, 1m"})
+  void shouldStayConnectedIfAReportWithQos0IsNotConfirmed(String topic, String payload)
+      throws Exception {
     sink.withholding = true;
     Client client = connect311("dev", 60, "");
     client.read(4);
-    client.send(publish("phial/gone/dev", 0, "dry"));
+    client.send(publish("phial/" + topic + "/dev", 0, payload));
     sink.reply(Reply.Status.OUTDATED);
     client.send("c000");
     assertThat(client.read(2)).isEqualTo("d000");

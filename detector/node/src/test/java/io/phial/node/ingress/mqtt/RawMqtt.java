@@ -34,7 +34,7 @@ class RawMqtt {
   }
 
   static String publish(String topic, int qos, String payload) {
-    String rest = hex16(topic) + "0007" + hex(payload);
+    String rest = hex16(topic) + (qos == 0 ? "" : "0007") + hex(payload);
     return String.format(Locale.ROOT, "%02x", 0x30 | (qos << 1)) + length(rest) + rest;
   }
 
