@@ -96,7 +96,7 @@ final class DurableReportHandler extends ReportHandler {
     if (!isNew && sequence >= 0 && shard.isLost(row, sequence)) {
       return Status.UNKNOWN;
     } else if (!isNew && sequence >= 0 && !shard.isOvertaken(row, sequence)) {
-      // The sender still waits, so no beat has followed. That gives the announcement a later date.
+      // No beat has followed the announcement, so it can take the later date of this repeat.
       precedence.onDurableReport(shard.id(row), delivery, Priority.CHANGE);
     }
     return Reply.APPLIED;

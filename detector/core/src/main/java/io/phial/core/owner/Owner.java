@@ -25,6 +25,7 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.routing.Router;
 import io.phial.core.routing.StallDetector;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
@@ -372,7 +373,7 @@ public final class Owner {
         || state == SlotState.FOREIGN
         || (delivery.request() != 0 && durableReports.size() >= QUEUED_MAX)
         || mayGetLost(report, nowNanos)
-        || mayUndoSuccess(report, nowNanos)) {
+        || mayUndoSuccess(delivery, nowNanos)) {
       dropped += delivery.request() == 0 ? 1 : 0;
       answer(delivery, Status.NOT_NOW);
     } else {
@@ -408,11 +409,15 @@ public final class Owner {
   }
 
   /**
-   * Whether a run starts of a job that is DEAD here, while a node that is back may have a success.
-   * The start would save the DEAD with a later date than that success.
+   * Whether a report starts a run of a job that is DEAD here, while a node that is back may have a
+   * success. The start would save the DEAD with a later date than that success. It waits only for a
+   * part of its caller's time, because a job may not run until its start is confirmed.
    */
-  private boolean mayUndoSuccess(Report report, long nowNanos) {
-    if (!(report instanceof Report.Run run) || run.step() != Report.Run.Step.START) {
+  private boolean mayUndoSuccess(Delivery delivery, long nowNanos) {
+    if (!(delivery.report() instanceof Report.Run run)
+        || run.step() != Report.Run.Step.START
+        || nowNanos - delivery.readNanos() >= Router.CONFIRMATION_NANOS / 2
+        || shard.blind().isInMinority()) {
       return false;
     }
     int row = reports.rowOf(run.from());
@@ -477,8 +482,9 @@ public final class Owner {
   private boolean mayFollowUnknownBeat(Delivery delivery, int row) {
     Report report = delivery.report();
     return isDurable(report)
-        // A broker repeats no last will.
+        // A broker repeats no last will, and an operator's word says nothing about beats.
         && !(report instanceof Report.Will)
+        && !isRetirement(report)
         && delivery.waitedNanos() > StallDetector.STALL_NANOS
         && !reports.senders.hasStayedConnected(delivery, row);
   }
@@ -495,15 +501,15 @@ public final class Owner {
     if (!isNamedService(row)) {
       return;
     }
-    // The copy of an end changes nothing, but is confirmed too, and may have the later date.
+    // A repeated goodbye or failure is confirmed too, so the state must get its later date.
     boolean isEnd =
         reply instanceof Reply.Applied
             && isDurable(delivery.report())
             && shard.verdict(row).isOver();
-    boolean isDurable = isEnd || precedence.isLast(shard.id(row), delivery);
-    if (isDurable || shard.versions().hasNewBeat(row)) {
+    boolean isAccepted = isEnd || precedence.isLast(shard.id(row), delivery);
+    if (isAccepted || shard.versions().hasNewBeat(row)) {
       // Another owner may have dated the beat just before it by its arrival, which is a bit later.
-      long atNanos = delivery.earliestNanos() + (isDurable ? ReportPrecedence.LATE_NANOS : 0);
+      long atNanos = delivery.earliestNanos() + (isAccepted ? ReportPrecedence.LATE_NANOS : 0);
       shard.versions().onReport(row, clockAt(Nanos.earlier(atNanos, nowNanos), nowNanos));
       shard.onLastBeatWaited(row, delivery.earliestNanos(), nowNanos);
     }

@@ -76,6 +76,17 @@ class DurableReportHandlerTest {
         .isGreaterThan(1_000_000);
   }
 
+  @Test
+  void shouldConfirmARetirementFromAStall() {
+    f.n3.request(http(udp(1)));
+    f.n3.request(new Report.Failure(new Sender.Named(ID), "disk full"));
+    f.pass(2_000);
+    f.owner().owner.shard().nodesAway(Set.of("n4"));
+    var retirement = new Report.Goodbye(new Sender.Named(ID), "", /* isRetirement= */ true);
+
+    assertThat(f.n3.request(retirement, SECOND)).containsExactly(APPLIED);
+  }
+
   /** A node that wakes has the gossip from before its stall. */
   @Test
   void shouldNotConfirmItIfTheOwnerMissesANodeOnlyWhileItSaves() {

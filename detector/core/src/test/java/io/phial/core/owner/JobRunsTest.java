@@ -102,6 +102,21 @@ class JobRunsTest {
     assertThat(f.jobs.get(ID).startedEpochMillis()).isPositive();
   }
 
+  /** A node that restarts without the others may lack their states for good. */
+  @ParameterizedTest
+  @CsvSource({"true, 0", "false, 4500"})
+  void shouldConfirmSuchAStartEvenIfNoStatesCome(boolean isInMinority, int millis) {
+    report(HOURLY, FAILURE);
+    f.pass(2_000);
+    f.mayLackStates = true;
+    f.owner().owner.shard().blind().minority(isInMinority, f.now);
+
+    List<Reply> replies =
+        f.n3.request(new Report.Run(HOURLY, Caller.UNKNOWN, START, 0, new byte[0]));
+    f.pass(millis);
+    assertThat(replies).containsExactly(Reply.APPLIED);
+  }
+
   @Test
   void shouldMeasureARunBetweenTheTimesThatItsReportsWereRead() {
     reportLate(START, 20_000);

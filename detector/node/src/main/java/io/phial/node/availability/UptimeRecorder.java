@@ -223,7 +223,7 @@ public final class UptimeRecorder {
     if (isRunning) {
       rows.add(proof(RUNNING));
       blind.values().stream().filter(UptimeRecorder::isLong).forEach(one -> rows.add(row(one)));
-      // A repair ends this one without a row, because that node's verdicts then fill the time.
+      // This row is not written if the missing verdicts arrive, because they then fill the time.
       strandedTime().map(this::row).ifPresent(rows::add);
     }
     return rows;

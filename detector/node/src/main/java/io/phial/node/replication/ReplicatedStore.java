@@ -70,7 +70,7 @@ public final class ReplicatedStore {
    */
   private static final long READ_MILLIS_MAX = 1_000;
 
-  /** A node that hangs or returns is stranded for a moment too. */
+  /** Any node that hangs or returns is stranded briefly. After so many ticks, it is uncopied. */
   private static final int STRANDED_TICKS_MIN = 3;
 
   private static final long SPREAD_MILLIS = 60_000;
