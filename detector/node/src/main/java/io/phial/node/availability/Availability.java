@@ -207,6 +207,10 @@ public record Availability(
         long earliestMillis = last == null ? Long.MIN_VALUE : last.getKey();
         boolean wasUp = last != null && last.getValue() == State.UP;
         long knownMillis = knownUntilMillis(step, wasUp, steps.subList(i + 1, steps.size()));
+        if (knownMillis == 0 && !outcome.verdict().equals("ALIVE")) {
+          // A suspicion does not shield the verdict before it from the doubt of its outcome.
+          knownMillis = outcome.knownUntilMillis();
+        }
         if (knownMillis != 0) {
           states.put(Math.max(earliestMillis, Math.min(knownMillis, sinceMillis)), State.UNKNOWN);
         }

@@ -78,6 +78,20 @@ class AvailabilityTest {
   }
 
   @Test
+  void shouldDoubtAllOfACorrectedVerdictEvenIfASuspicionFollowedIt() {
+    Shares expected = new Shares(10, 0, 60, 30, 0, 1.0);
+
+    assertThat(of(NONE, "0 ALIVE", "10 LEFT", "40 ALIVE", "70 ALIVE>LEFT 1 0")).isEqualTo(expected);
+    assertThat(of(NONE, "0 ALIVE", "10 LEFT", "40 ALIVE", "50 SUSPECT", "70 SUSPECT>LEFT 1 0"))
+        .isEqualTo(expected);
+    assertThat(of(NONE, "0 ALIVE", "10 DEAD", "40 ALIVE", "50 SUSPECT", "70 SUSPECT>DEAD 1 0"))
+        .isEqualTo(new Shares(10, 80, 0, 10, 1, 10.0 / 90));
+    // Only the suspicion was wrong.
+    assertThat(of(NONE, "0 ALIVE", "50 SUSPECT", "70 SUSPECT>ALIVE 1 0"))
+        .isEqualTo(new Shares(80, 0, 0, 20, 0, 1.0));
+  }
+
+  @Test
   void shouldDateAnOutageFromTheFirstMissedBeat() {
     assertThat(of(NONE, "0 ALIVE", "30 SUSPECT", "40 DEAD 0 20", "60 ALIVE"))
         .isEqualTo(new Shares(60, 40, 0, 0, 1, 0.6));
