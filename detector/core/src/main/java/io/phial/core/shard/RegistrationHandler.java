@@ -342,7 +342,7 @@ final class RegistrationHandler {
     silenceState.wasPostponed = record.unwatchedEpochMillis() != 0;
     silenceState.isReturning = true;
     silenceState.backNanos = clients.lastArrivalNanos(row);
-    silenceState.isQuiet = quietNanos > 0;
+    silenceState.isQuiet = record.quietUntilEpochMillis() != 0;
     silenceState.announcedNanos = nowNanos - Long.MAX_VALUE / 4;
     judge.rareFlags().savedUnknown.set(row, record.verdict() == Verdict.UNKNOWN);
     LastVerdict last = record.last();

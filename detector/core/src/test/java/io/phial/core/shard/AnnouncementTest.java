@@ -162,6 +162,23 @@ class AnnouncementTest {
     assertThat(g.last().to()).isEqualTo(DEAD);
   }
 
+  /** Otherwise the client's next start counts as a crash. */
+  @Test
+  void shouldRememberAnAnnouncementThatRanOutDuringATakeover() {
+    registered();
+    f.shard.onQuiet(row, sequence++, f.now + 10 * SECOND, f.now);
+    ClientRecord record = f.shard.record(row, "n1", f.now, 1_000_000);
+    ShardFixture g = new ShardFixture(ShardFixture.OPTIONS, -SECOND);
+
+    int there = g.shard.restore(record, 0, g.now, 1_020_000);
+
+    assertThat(g.shard.isQuiet(there)).isTrue();
+    g.pass(30 * SECOND);
+    assertThat(g.shard.verdict(there)).isEqualTo(DEAD);
+    g.shard.onBeat(there, sequence, g.now);
+    assertThat(g.shard.isQuiet(there)).isFalse();
+  }
+
   @Test
   void shouldNotLearnAnOutageOfTenMinutes() {
     registered();
