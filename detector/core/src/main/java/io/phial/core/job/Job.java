@@ -6,6 +6,7 @@ import static io.phial.common.Nanos.MILLI;
 import io.phial.common.DurationText;
 import io.phial.core.clock.ShardClock;
 import io.phial.core.record.ClientRecord;
+import io.phial.core.record.LastVerdict;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.ClientType;
 import io.phial.core.spec.Cron;
@@ -193,10 +194,7 @@ public final class Job {
   /** Returns the time from {@link #lastNanos} until the next run or the end of this one is due. */
   public long waitNanos(ShardClock clock) {
     if (isRunning) {
-      long gapNanos = cron == null ? intervalNanos : cron.gapNanosMin();
-      return runNanosMax > 0
-          ? runNanosMax
-          : Math.min(USUAL_RUN_NANOS_MAX, Math.max(graceNanos, gapNanos / 2));
+      return longestRunNanos();
     } else if (cron == null) {
       return hasDeadline() ? intervalNanos : NEVER_NANOS;
     } else if (nextEpochMillis == 0) {
@@ -205,6 +203,45 @@ public final class Job {
       untilNextNanos = (nextEpochMillis - lastMillis) * MILLI;
     }
     return untilNextNanos;
+  }
+
+  private long longestRunNanos() {
+    long gapNanos = cron == null ? intervalNanos : cron.gapNanosMin();
+    return runNanosMax > 0
+        ? runNanosMax
+        : Math.min(USUAL_RUN_NANOS_MAX, Math.max(graceNanos, gapNanos / 2));
+  }
+
+  /**
+   * Corrects the record of an owner that took a start without knowing of the success before it. A
+   * DEAD stays if a run may have been missed, or may have hung, after that success.
+   *
+   * @param successMillis in Unix time
+   */
+  public static ClientRecord afterSuccess(ClientRecord record, long successMillis) {
+    long startedMillis = record.startedEpochMillis();
+    if (startedMillis < successMillis) {
+      return record;
+    }
+    // The success has ended the runs before it.
+    long firstStartMillis =
+        record.lastSeenEpochMillis() < successMillis ? startedMillis : record.lastSeenEpochMillis();
+    LastVerdict last = record.last();
+    Job job = new Job();
+    job.declare(record.spec());
+    boolean mayBeDead =
+        job.isMissed(successMillis, firstStartMillis)
+            || last == null
+            || last.atEpochMillis() - successMillis >= job.longestRunNanos() / MILLI;
+    return record.isOver() && mayBeDead ? record : record.runningSince(firstStartMillis);
+  }
+
+  private boolean isMissed(long lastMillis, long startMillis) {
+    long dueMillis =
+        cron == null
+            ? lastMillis + intervalNanos / MILLI
+            : cron.nextMillis(lastMillis + EARLY_MILLIS);
+    return intervalNanos > 0 && startMillis - dueMillis > graceNanos / MILLI;
   }
 
   /** Counts the runs since the last report whose grace is over. None is due while one goes on. */

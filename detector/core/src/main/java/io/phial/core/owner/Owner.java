@@ -25,7 +25,6 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
-import io.phial.core.routing.Router;
 import io.phial.core.routing.StallDetector;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
@@ -372,8 +371,7 @@ public final class Owner {
     } else if (state == SlotState.LOADING
         || state == SlotState.FOREIGN
         || (delivery.request() != 0 && durableReports.size() >= QUEUED_MAX)
-        || mayGetLost(report, nowNanos)
-        || mayUndoSuccess(delivery, nowNanos)) {
+        || mayGetLost(report, nowNanos)) {
       dropped += delivery.request() == 0 ? 1 : 0;
       answer(delivery, Status.NOT_NOW);
     } else {
@@ -406,22 +404,6 @@ public final class Owner {
     // Any other client must be heard at once, or it could be declared DEAD meanwhile.
     int row = reports.rowOf(report.from());
     return row == Shard.NONE || shard.verdict(row).isOver();
-  }
-
-  /**
-   * Whether a report starts a run of a job that is DEAD here, while a node that is back may have a
-   * success. The start would save the DEAD with a later date than that success. It waits only for a
-   * part of its caller's time, because a job may not run until its start is confirmed.
-   */
-  private boolean mayUndoSuccess(Delivery delivery, long nowNanos) {
-    if (!(delivery.report() instanceof Report.Run run)
-        || run.step() != Report.Run.Step.START
-        || nowNanos - delivery.readNanos() >= Router.CONFIRMATION_NANOS / 2
-        || shard.blind().isInMinority()) {
-      return false;
-    }
-    int row = reports.rowOf(run.from());
-    return row != Shard.NONE && shard.verdict(row) == Verdict.DEAD && mayLackStates(nowNanos);
   }
 
   private void apply(Delivery delivery, boolean mayBeKnown, long nowNanos) {

@@ -123,6 +123,30 @@ public record ClientRecord(
         waitedMillis);
   }
 
+  /** Returns this running job as ALIVE, with its longest run time counted from a Unix time. */
+  public ClientRecord runningSince(long epochMillis) {
+    var started = new LastVerdict(epochMillis, Verdict.ALIVE, Evidence.BEAT, "run started");
+    return new ClientRecord(
+        spec,
+        home,
+        Verdict.ALIVE,
+        epochMillis,
+        estimator,
+        0,
+        0,
+        verdict == Verdict.ALIVE ? last : started.after(last),
+        statedEpochMillis,
+        0,
+        false,
+        false,
+        startedEpochMillis,
+        -1,
+        0,
+        NO_LOG,
+        null,
+        0);
+  }
+
   /** Returns whether the client is DEAD or LEFT. */
   public boolean isOver() {
     return verdict.isOver();

@@ -81,43 +81,6 @@ class JobRunsTest {
   }
 
   @Test
-  void shouldHoldTheStartOfADeadJobBackWhileAnotherNodeMayHaveItsSuccess() {
-    report(HOURLY, SUCCESS);
-    ClientRecord succeeded = f.jobs.get(ID);
-    report(HOURLY, FAILURE);
-    f.pass(2_000);
-
-    f.mayLackStates = true;
-    List<Reply> replies =
-        f.n3.request(new Report.Run(HOURLY, Caller.UNKNOWN, START, 0, new byte[0]));
-    f.pass(1_000);
-    assertThat(replies).isEmpty();
-    f.jobs.put(ID, succeeded);
-    f.owner().owner.reloadJob(ID, f.now);
-    f.mayLackStates = false;
-    f.pass(2_000);
-
-    assertThat(replies).containsExactly(Reply.APPLIED);
-    assertThat(f.verdict()).isEqualTo(ALIVE);
-    assertThat(f.jobs.get(ID).startedEpochMillis()).isPositive();
-  }
-
-  /** A node that restarts without the others may lack their states for good. */
-  @ParameterizedTest
-  @CsvSource({"true, 0", "false, 4500"})
-  void shouldConfirmSuchAStartEvenIfNoStatesCome(boolean isInMinority, int millis) {
-    report(HOURLY, FAILURE);
-    f.pass(2_000);
-    f.mayLackStates = true;
-    f.owner().owner.shard().blind().minority(isInMinority, f.now);
-
-    List<Reply> replies =
-        f.n3.request(new Report.Run(HOURLY, Caller.UNKNOWN, START, 0, new byte[0]));
-    f.pass(millis);
-    assertThat(replies).containsExactly(Reply.APPLIED);
-  }
-
-  @Test
   void shouldMeasureARunBetweenTheTimesThatItsReportsWereRead() {
     reportLate(START, 20_000);
     f.pass(3_000);

@@ -114,7 +114,8 @@ public final class PrefixPurge {
           for (String kind : List.of(JobStore.JOB, StorageQuota.MUTE, StorageQuota.SESSION)) {
             count += removeAll(kind, prefix);
           }
-          List.of(JobStore.FAILURE, JobStore.UNALERTED).forEach(kind -> removeAll(kind, prefix));
+          List.of(JobStore.FAILURE, JobStore.RESULT, JobStore.UNALERTED)
+              .forEach(kind -> removeAll(kind, prefix));
           rows.add(replicatedStore.declare(new Row.Text(KIND, prefix, "", "{}", author.name())));
           rows.add(
               AdminWriter.record(

@@ -5,6 +5,7 @@ import static io.phial.common.Nanos.MILLI;
 import io.phial.Verdict;
 import io.phial.core.PayloadText;
 import io.phial.core.clock.MajorityWallClock;
+import io.phial.core.job.Job;
 import io.phial.core.owner.JobReport;
 import io.phial.core.placement.Slots;
 import io.phial.core.record.ClientRecord;
@@ -18,6 +19,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -34,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  *       not run yet" supersedes nothing. Its generation counts how often it was retired.
  *   <li>The fact {@code failure} lasts until a success reaches a node that knows of it, or that
  *       later finds it clearly older. So if the order of two runs is unknown, the failure wins.
+ *   <li>The fact {@code result} is the last end of a run. A start supersedes the record, also at a
+ *       node that has missed that end, so the next owner corrects the record by it.
  *   <li>The fact {@code unalerted} lasts from a failed run until an alert has it, even if the next
  *       run succeeds.
  * </ul>
@@ -50,6 +54,14 @@ public final class JobStore {
 
   /** The kind of a job's failure. */
   public static final String FAILURE = "failure";
+
+  /** The kind of the last end of a job's run. */
+  public static final String RESULT = "result";
+
+  private static final List<String> KINDS = List.of(FAILURE, RESULT, JOB);
+
+  /** The key of the clock of the last result that a record includes. */
+  private static final String AFTER = "afterClock";
 
   /** The key of the logical clock at which a record was saved without a report. */
   private static final String WRITTEN = "writtenClock";
@@ -81,6 +93,28 @@ public final class JobStore {
   /** When a run succeeded, by the logical clock and in this disk's running time. */
   private record Success(long clock, long runningMillis) {}
 
+  /**
+   * The details of the fact {@code result}.
+   *
+   * @param successMillis in Unix time; 0 after a failure
+   */
+  private record Result(long clock, long successMillis) {
+    static final Result NONE = new Result(0, 0);
+
+    static Result of(@Nullable Row row) {
+      return Objects.requireNonNullElse(
+          row == null ? null : RowJsonParser.read(row, Result::read), NONE);
+    }
+
+    private static Result read(JsonObject json) {
+      return new Result(json.getLong("clock", 0L), json.getLong("successMillis", 0L));
+    }
+
+    String encode() {
+      return JsonObject.of("clock", clock, "successMillis", successMillis).encode();
+    }
+  }
+
   private final ReplicatedStore replicatedStore;
   private final Map<String, Known> known = new ConcurrentHashMap<>();
 
@@ -89,6 +123,9 @@ public final class JobStore {
 
   /** The last success that this process has saved of each job that is not retired. */
   private final Map<String, Success> successes = new ConcurrentHashMap<>();
+
+  /** The clock of the last result that the owner has, of each job that is not retired. */
+  private final Map<String, Long> resultClocks = new ConcurrentHashMap<>();
 
   private final long retentionMillis;
 
@@ -116,7 +153,11 @@ public final class JobStore {
               .filter(row -> row.isRemoval() && row.text().kind().equals(JOB))
               .map(row -> row.text().subject())
               .filter(id -> !contains(id))
-              .forEach(successes::remove);
+              .forEach(
+                  id -> {
+                    successes.remove(id);
+                    resultClocks.remove(id);
+                  });
           if (!ids.isEmpty()) {
             ids.stream().filter(known::containsKey).forEach(outdated::add);
             ids.forEach(known::remove);
@@ -127,7 +168,7 @@ public final class JobStore {
 
   /** Returns whether a row is one of the facts that make up a job. */
   public static boolean isAboutJob(Row row) {
-    return row.text().kind().equals(JOB) || row.text().kind().equals(FAILURE);
+    return KINDS.contains(row.text().kind());
   }
 
   /**
@@ -165,6 +206,14 @@ public final class JobStore {
       return null;
     }
     ClientRecord record = decode(job);
+    if (record != null && !job.isRemoval()) {
+      Result result = Result.of(replicatedStore.present(RESULT, id));
+      long afterClock = detail(job, AFTER, 0);
+      resultClocks.put(id, Math.max(afterClock, result.clock));
+      if (result.clock > afterClock && result.successMillis != 0) {
+        record = Job.afterSuccess(record, result.successMillis);
+      }
+    }
     ClientRecord failed = failure == null ? null : decode(failure);
     if (record != null && failed != null && !record.isOver()) {
       record =
@@ -190,15 +239,14 @@ public final class JobStore {
       return 0;
     }
     long ageMillisMin = replicatedStore.runningMillis() - job.bornMillis();
-    long ageMillisMax = (replicatedStore.clock() - writtenClock(job)) / 1_000;
+    long ageMillisMax = (replicatedStore.clock() - detail(job, WRITTEN, job.clock())) / 1_000;
     long ageMillis = replicatedStore.epochMillis() - job.atMillis();
     long stepMillis = ageMillis - Math.max(ageMillisMin, Math.min(ageMillis, ageMillisMax));
     return Math.abs(stepMillis) > MajorityWallClock.APART_MILLIS_MAX ? stepMillis : 0;
   }
 
-  private static long writtenClock(Row job) {
-    Long clock = RowJsonParser.read(job, details -> details.getLong(WRITTEN, job.clock()));
-    return clock == null ? job.clock() : clock;
+  private static long detail(Row job, String key, long absent) {
+    return Objects.requireNonNullElse(RowJsonParser.read(job, json -> json.getLong(key)), absent);
   }
 
   /**
@@ -224,14 +272,10 @@ public final class JobStore {
             ? isListed || before == null
             : isListed ? last != null && !now.isLike(last) : isDeclared;
     if (reports.isEmpty() && !isNews) {
-      return Stream.of(replicatedStore.fact(FAILURE, id), before)
-          .flatMap(Stream::ofNullable)
+      return KINDS.stream()
+          .flatMap(kind -> Stream.ofNullable(replicatedStore.fact(kind, id)))
           .toList();
     }
-    JsonObject json = JsonObject.of("record", ClientRecordCodec.encode(record));
-    // Without a report, the row's clock does not tell when it was written.
-    String details =
-        (reports.isEmpty() ? json.put(WRITTEN, replicatedStore.clock()) : json).encode();
     long step = record.verdict() == Verdict.DEAD ? DEAD_STEP_MICROS : 1;
     long nextClock = before == null || !isListed ? 0 : before.clock() + step;
     // A report that has waited out a partition must not supersede the runs that another node has
@@ -244,6 +288,16 @@ public final class JobStore {
                 clockOfReport(record));
     List<Row> rows = new ArrayList<>();
     JobReport end = reports.stream().filter(JobReport::isEnd).reduce((a, b) -> b).orElse(null);
+    if (end != null && !isRetired) {
+      resultClocks.merge(id, clock, Math::max);
+      rows.add(writeResult(record, end, clock));
+    }
+    JsonObject json =
+        JsonObject.of(
+            "record", ClientRecordCodec.encode(record), AFTER, resultClocks.getOrDefault(id, 0L));
+    // Without a report, the row's clock does not tell when it was written.
+    String details =
+        (reports.isEmpty() ? json.put(WRITTEN, replicatedStore.clock()) : json).encode();
     boolean isLatest = end != null && clock >= nextClock - step;
     if (end != null && end.step() == Step.SUCCESS) {
       long reportClock = clockOfReport(record);
@@ -262,6 +316,7 @@ public final class JobStore {
     }
     if (isRetired) {
       replicatedStore.remove(UNALERTED, id, "");
+      replicatedStore.remove(RESULT, id, "");
     } else if (reports.stream().anyMatch(run -> run.step() == Step.FAILURE)) {
       rows.add(replicatedStore.declare(new Row.Text(UNALERTED, id, "", details)));
     }
@@ -276,6 +331,14 @@ public final class JobStore {
     }
     reports.stream().filter(JobReport::isEnd).forEach(run -> rows.add(append(id, run)));
     return rows;
+  }
+
+  private Row writeResult(ClientRecord record, JobReport end, long clock) {
+    String id = record.spec().id();
+    Row before = replicatedStore.fact(RESULT, id);
+    var result = new Result(clock, end.step() == Step.SUCCESS ? record.lastSeenEpochMillis() : 0);
+    long generation = before == null ? 0 : before.generation() + (before.isRemoval() ? 1 : 0);
+    return replicatedStore.write(new Row.Text(RESULT, id, "", result.encode()), generation, clock);
   }
 
   /**
@@ -334,8 +397,7 @@ public final class JobStore {
   /** Forgets a job that a full node has dropped. */
   public void remove(String id) {
     known.remove(id);
-    replicatedStore.remove(FAILURE, id, "");
-    replicatedStore.remove(JOB, id, "");
+    KINDS.forEach(kind -> replicatedStore.remove(kind, id, ""));
   }
 
   private Row append(String id, JobReport run) {

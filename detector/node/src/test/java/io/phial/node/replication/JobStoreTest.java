@@ -2,15 +2,19 @@ package io.phial.node.replication;
 
 import static io.phial.common.Nanos.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 import static org.assertj.core.api.Assertions.within;
 
 import io.phial.Verdict;
 import io.phial.core.owner.JobReport;
 import io.phial.core.record.ClientRecord;
+import io.phial.core.record.Evidence;
+import io.phial.core.record.LastVerdict;
 import io.phial.core.report.Report.Run.Step;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
 import java.util.List;
+import java.util.function.LongUnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -60,6 +64,71 @@ final class JobStoreTest {
 
   private static List<JobReport> run(Step step) {
     return List.of(new JobReport(step, SECOND, 0, "", "", new byte[0]));
+  }
+
+  /**
+   * Times are seconds after the success. The job is due every 100 s with a grace of 10 s, and a run
+   * may take 50 s.
+   */
+  @ParameterizedTest
+  @CsvSource({
+    "DEAD, -30, 20, 20, ALIVE, 20", // the success has ended that failure
+    "DEAD, 10, 20, 20, ALIVE, 20", // it was the run that seemed to be missed
+    "ALIVE, -20, -20, 20, ALIVE, 20", // it has ended the run that seemed to go on
+    "DEAD, 30, -20, 20, ALIVE, 20", // or that seemed to hang
+    "DEAD, -30, 115, 115, DEAD, 115", // the next run was missed too
+    "DEAD, 55, 60, 60, DEAD, 60" // or may have hung
+  })
+  void shouldNotLetAStartUndoASuccessThatItsNodeHasMissed(
+      Verdict stale, long decided, long seen, long started, Verdict right, long rightSince) {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.get(2).isCutOff = true;
+    stores.pass(3_000);
+    long successMillis = nodes.get(0).replicatedStore.epochMillis();
+    LongUnaryOperator at = seconds -> successMillis + 1_000 * seconds;
+    var schedule = new Schedule("", "", 100 * SECOND, 10 * SECOND, 50 * SECOND);
+    ClientSpec spec = ClientSpec.of("backup").withSchedule(schedule);
+    byte[] none = {};
+    facts
+        .get(0)
+        .save(new ClientRecord(spec, "n1", Verdict.ALIVE, successMillis, none), run(Step.SUCCESS));
+    stores.pass(1_000 * started);
+    var last = new LastVerdict(at.applyAsLong(decided), stale, Evidence.SILENCE, "");
+    long seenMillis = at.applyAsLong(seen);
+    long startMillis = at.applyAsLong(started);
+    var running =
+        new ClientRecord(
+            spec,
+            "n3",
+            stale,
+            seenMillis,
+            none,
+            0,
+            0,
+            last,
+            0,
+            0,
+            false,
+            false,
+            startMillis,
+            0,
+            0,
+            none,
+            null,
+            0);
+    facts.get(2).save(running, run(Step.START));
+    nodes.get(2).isCutOff = false;
+    stores.pass(30_000);
+
+    assertThat(facts)
+        .extracting(it -> it.take("backup"))
+        .extracting(ClientRecord::verdict, ClientRecord::lastSeenEpochMillis)
+        .containsOnly(tuple(right, at.applyAsLong(rightSince)));
+
+    // This owner knows of the success, so its verdict stands.
+    facts.get(0).save(running.with(Verdict.DEAD, last, 0), run(Step.START));
+    stores.pass(1_000);
+    assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(Verdict.DEAD);
   }
 
   @Test
