@@ -73,7 +73,10 @@ final class JobReportHandler extends ReportHandler {
   private boolean isRepeat(Report.Run run, ClientSpec known, int row, long nowNanos) {
     long incarnation = run.spec().incarnation();
     if (incarnation != known.incarnation()) {
-      return precedence.hasRunEnded(known.id(), incarnation);
+      return precedence.hasRunEnded(known.id(), incarnation, nowNanos)
+          || (run.step() == Step.START
+              && precedence.hasRunEnded(
+                  known.id(), incarnation + Report.Run.FAILURE_OFFSET, nowNanos));
     }
     return incarnation != 0
         && (shard.runs().isRunning(row)
@@ -144,6 +147,7 @@ final class JobReportHandler extends ReportHandler {
         id,
         new JobReport(
             step,
+            report instanceof Report.Run run ? run.spec().incarnation() : 0,
             shard.runs().runningNanos(row, delivery.readNanos()),
             report instanceof Report.Run run ? run.exitCode() : 0,
             failure == null ? "" : failure,

@@ -156,6 +156,9 @@ public final class Owner {
     /** Returns what the facts say about a job, or null if they know of none. */
     @Nullable ClientRecord takeJob(String id);
 
+    /** Returns the nanoseconds since each of a job's latest runs ended, by incarnation. */
+    Map<Long, Long> endedRuns(String id);
+
     /** Returns how far the time of day has stepped, either way, since a job's record was saved. */
     long clockStepMillis(String id);
 
@@ -1197,6 +1200,7 @@ public final class Owner {
         removeState(row);
         drop(row);
       }
+      actions.endedRuns(id).forEach((run, age) -> precedence.onRunEnded(id, run, nowNanos - age));
       long stepMillis = actions.clockStepMillis(id);
       row = restore(record, stepMillis, returnNanos, nowNanos);
       if (row == Shard.NONE && record.verdict() == Verdict.DEAD) {

@@ -94,17 +94,19 @@ final class ReportPrecedence {
     put(id, new Entry(nowNanos, false));
   }
 
-  void onRunEnded(String id, long incarnation, long nowNanos) {
+  void onRunEnded(String id, long incarnation, long atNanos) {
     if (incarnation != 0) {
-      endedNanos.put(new RunId(id, incarnation), nowNanos);
+      endedNanos.put(new RunId(id, incarnation), atNanos);
     }
     if (endedNanos.size() > ENTRIES_MAX) {
       endedNanos.remove(endedNanos.keySet().iterator().next());
     }
   }
 
-  boolean hasRunEnded(String id, long incarnation) {
-    return endedNanos.containsKey(new RunId(id, incarnation));
+  boolean hasRunEnded(String id, long incarnation, long nowNanos) {
+    // The runs of a previous owner come out of order, so they may expire late.
+    Long atNanos = endedNanos.get(new RunId(id, incarnation));
+    return atNanos != null && nowNanos - atNanos <= Report.AGE_NANOS_MAX;
   }
 
   /** Forgets all durable reports and runs of a client. */

@@ -132,6 +132,12 @@ public sealed interface Report {
    */
   record Run(ClientSpec spec, Caller caller, Step step, int exitCode, byte[] payload, String reason)
       implements Declaring {
+    /**
+     * A failure may add this to its run's incarnation, so that it counts even after that run has
+     * reported a success. Twice this is still lower than any time in milliseconds.
+     */
+    public static final long FAILURE_OFFSET = 1L << 39;
+
     /** What has happened. The order gives the codes on the wire, so only append. */
     public enum Step {
       /** The run has begun. That ends no failure. */

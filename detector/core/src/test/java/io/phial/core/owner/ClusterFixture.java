@@ -111,6 +111,8 @@ final class ClusterFixture {
   /** The ends of runs, as the history gets them. */
   final List<JobReport> runs = new ArrayList<>();
 
+  private final Map<Long, Long> runEndNanos = new HashMap<>();
+
   final List<SavedChecks> listedChecks = new ArrayList<>();
 
   /** While the disks are slow, a job's report waits. It fails if they are away. */
@@ -669,6 +671,7 @@ final class ClusterFixture {
       saves++;
       String client = record.spec().id();
       reports.stream().filter(JobReport::isEnd).forEach(runs::add);
+      reports.forEach(run -> runEndNanos.put(run.incarnation(), now));
       jobs.put(client, record.withLast(lastVerdicts.get(client)));
       nodes.values().stream()
           .filter(other -> other != this)
@@ -681,6 +684,13 @@ final class ClusterFixture {
     @Override
     public @Nullable ClientRecord takeJob(String client) {
       return jobs.get(client);
+    }
+
+    @Override
+    public Map<Long, Long> endedRuns(String client) {
+      Map<Long, Long> ages = new HashMap<>();
+      runEndNanos.forEach((run, atNanos) -> ages.put(run, now - atNanos));
+      return ages;
     }
 
     @Override

@@ -319,13 +319,28 @@ class JobRunsTest {
         .containsExactly("run failed: exit code 3", "still failing: run failed: exit code 3");
   }
 
+  @ParameterizedTest
+  @CsvSource({"false, 5, DEAD", "true, 5, DEAD", "true, 65, ALIVE"})
+  void shouldNotLetTheRepeatedSuccessOfAnEarlierRunEndAFailure(
+      boolean hasMoved, int seconds, Verdict end) throws Exception {
+    ClientSpec earlier = HOURLY.withIncarnation(7);
+    report(earlier, SUCCESS);
+    report(HOURLY.withIncarnation(8), FAILURE);
+    f.pass(500 * seconds);
+    if (hasMoved) {
+      killOwner();
+    }
+    f.pass(500 * seconds);
+    report(earlier, SUCCESS);
+    assertThat(f.verdict()).isEqualTo(end);
+  }
+
   @Test
-  void shouldNotLetTheRepeatedSuccessOfAnEarlierRunEndAFailure() {
-    ClientSpec earlier = ClusterFixture.job(ClusterFixture.udp(7));
-    report(earlier, SUCCESS);
-    report(ClusterFixture.job(ClusterFixture.udp(8)), FAILURE);
-    report(earlier, SUCCESS);
-    assertThat(f.verdict()).isEqualTo(DEAD);
+  void shouldNotLetARepeatedStartReopenARunThatHasFailedUnderItsOtherNumber() {
+    report(HOURLY.withIncarnation(7), START);
+    report(HOURLY.withIncarnation(7 + Report.Run.FAILURE_OFFSET), FAILURE);
+    report(HOURLY.withIncarnation(7), START);
+    assertThat(f.jobs.get(ID).startedEpochMillis()).isZero();
   }
 
   @Test

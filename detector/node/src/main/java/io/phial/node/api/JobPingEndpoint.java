@@ -1,6 +1,7 @@
 package io.phial.node.api;
 
 import io.phial.common.Xxh64;
+import io.phial.core.report.Report;
 import io.phial.core.report.Report.Run.Step;
 import io.phial.core.spec.ClientSpec;
 import io.phial.membership.net.SourceAddress;
@@ -123,13 +124,13 @@ record JobPingEndpoint(
   }
 
   /**
-   * Turns the id of a run into the number by which the owner knows a repeated report, or 0. A
-   * failure gets another number, so that it counts even after the same run has reported a success.
-   * The numbers are lower than any time in milliseconds, so they never outdate an agent's reports.
+   * Turns the id of a run into the number by which the owner knows a repeated report, or 0. The
+   * numbers are lower than any time in milliseconds, so they never outdate an agent's reports.
    */
   private static long incarnation(HttpServerRequest request, Step step) {
     Matcher id = RUN_ID.matcher(Objects.requireNonNullElse(request.query(), ""));
-    return id.find() ? 1 + (Xxh64.hash(id.group(1), step == Step.FAILURE ? 1 : 0) >>> 25) : 0;
+    long offset = step == Step.FAILURE ? Report.Run.FAILURE_OFFSET : 0;
+    return id.find() ? offset + 1 + (Xxh64.hash(id.group(1), 0) >>> 25) : 0;
   }
 
   private static boolean isExitCode(String suffix) {

@@ -217,6 +217,11 @@ final class OwnerActions implements Owner.Actions {
   }
 
   @Override
+  public Map<Long, Long> endedRuns(String id) {
+    return outputs.store().jobs().endedRuns(id);
+  }
+
+  @Override
   public long clockStepMillis(String id) {
     return outputs.store().jobs().clockStepMillis(id);
   }

@@ -12,16 +12,19 @@ import io.phial.core.record.ClientRecord;
 import io.phial.core.record.ClientRecordCodec;
 import io.phial.core.record.MalformedRecordException;
 import io.phial.core.replication.Row;
+import io.phial.core.report.Report;
 import io.phial.core.report.Report.Run.Step;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +69,9 @@ public final class JobStore {
   /** The key of the logical clock at which a record was saved without a report. */
   private static final String WRITTEN = "writtenClock";
 
+  /** A job's quota has room for so many in its result. */
+  private static final int ENDED_RUNS_MAX = 8;
+
   /** Two records of the same report differ by rounding. */
   private static final long ROUNDING_MILLIS = 1_000;
 
@@ -97,9 +103,10 @@ public final class JobStore {
    * The details of the fact {@code result}.
    *
    * @param successMillis in Unix time; 0 after a failure
+   * @param runs the clock at which each of the latest named runs ended, by incarnation
    */
-  private record Result(long clock, long successMillis) {
-    static final Result NONE = new Result(0, 0);
+  private record Result(long clock, long successMillis, Map<Long, Long> runs) {
+    static final Result NONE = new Result(0, 0, Map.of());
 
     static Result of(@Nullable Row row) {
       return Objects.requireNonNullElse(
@@ -107,11 +114,21 @@ public final class JobStore {
     }
 
     private static Result read(JsonObject json) {
-      return new Result(json.getLong("clock", 0L), json.getLong("successMillis", 0L));
+      JsonObject ends = json.getJsonObject("runs", JsonObject.of());
+      Map<Long, Long> runs = new HashMap<>();
+      ends.fieldNames().forEach(run -> runs.put(Long.valueOf(run), ends.getLong(run)));
+      return new Result(json.getLong("clock", 0L), json.getLong("successMillis", 0L), runs);
     }
 
+    /** Leaves out the runs whose reports nobody repeats any more. */
     String encode() {
-      return JsonObject.of("clock", clock, "successMillis", successMillis).encode();
+      JsonObject ends = JsonObject.of();
+      runs.entrySet().stream()
+          .filter(run -> run.getKey() != 0 && clock - run.getValue() < Report.AGE_NANOS_MAX / 1_000)
+          .sorted(Map.Entry.<Long, Long>comparingByValue().reversed())
+          .limit(ENDED_RUNS_MAX)
+          .forEach(run -> ends.put(run.getKey().toString(), run.getValue()));
+      return JsonObject.of("clock", clock, "successMillis", successMillis, "runs", ends).encode();
     }
   }
 
@@ -227,6 +244,14 @@ public final class JobStore {
     return record;
   }
 
+  /** Returns the nanoseconds since each of a job's latest runs ended, by incarnation. */
+  public Map<Long, Long> endedRuns(String id) {
+    long now = replicatedStore.clock();
+    Map<Long, Long> ages = new HashMap<>(Result.of(replicatedStore.present(RESULT, id)).runs);
+    ages.replaceAll((run, clock) -> TimeUnit.MICROSECONDS.toNanos(Math.abs(now - clock)));
+    return ages;
+  }
+
   /**
    * Returns how far the time of day has surely stepped since a job's record was written: negative
    * for a step back, and 0 if there was none. Two clocks that do not step with it bound the
@@ -290,7 +315,7 @@ public final class JobStore {
     JobReport end = reports.stream().filter(JobReport::isEnd).reduce((a, b) -> b).orElse(null);
     if (end != null && !isRetired) {
       resultClocks.merge(id, clock, Math::max);
-      rows.add(writeResult(record, end, clock));
+      rows.add(writeResult(record, reports, end, clock));
     }
     JsonObject json =
         JsonObject.of(
@@ -333,10 +358,13 @@ public final class JobStore {
     return rows;
   }
 
-  private Row writeResult(ClientRecord record, JobReport end, long clock) {
+  private Row writeResult(ClientRecord record, List<JobReport> reports, JobReport end, long clock) {
     String id = record.spec().id();
     Row before = replicatedStore.fact(RESULT, id);
-    var result = new Result(clock, end.step() == Step.SUCCESS ? record.lastSeenEpochMillis() : 0);
+    Map<Long, Long> runs = new HashMap<>(Result.of(before).runs);
+    reports.forEach(run -> runs.put(run.incarnation(), clock));
+    var result =
+        new Result(clock, end.step() == Step.SUCCESS ? record.lastSeenEpochMillis() : 0, runs);
     long generation = before == null ? 0 : before.generation() + (before.isRemoval() ? 1 : 0);
     return replicatedStore.write(new Row.Text(RESULT, id, "", result.encode()), generation, clock);
   }

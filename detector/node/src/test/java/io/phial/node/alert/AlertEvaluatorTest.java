@@ -455,7 +455,7 @@ class AlertEvaluatorTest {
               new byte[0]);
       stores.await(
           replicatedStore.awaitDurable(
-              jobs.save(job, List.of(new JobReport(step, 1, 0, "", "", new byte[0]))),
+              jobs.save(job, List.of(new JobReport(step, 0, 1, 0, "", "", new byte[0]))),
               ReplicatedStore.Quorum.TWO_OR_ONE));
     }
     set("backup", Health.WELL);
@@ -475,7 +475,7 @@ class AlertEvaluatorTest {
     pass(30);
     ReplicatedStore replicatedStore = second.process.replicatedStore;
     var job = new ClientRecord(ClientSpec.of("backup").asJob(), "n2", Verdict.DEAD, 1, new byte[0]);
-    var failure = new JobReport(Report.Run.Step.FAILURE, 1, 0, "", "", new byte[0]);
+    var failure = new JobReport(Report.Run.Step.FAILURE, 0, 1, 0, "", "", new byte[0]);
     second.process.isCutOff = true;
     pass(30);
     new JobStore(replicatedStore, SECOND, ids -> {}).save(job, List.of(failure));

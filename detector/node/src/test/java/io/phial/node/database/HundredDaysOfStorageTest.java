@@ -227,7 +227,8 @@ class HundredDaysOfStorageTest {
 
   private void run(String id, Verdict result) {
     Step step = result == Verdict.ALIVE ? Step.SUCCESS : Step.FAILURE;
-    node.jobs.save(job(id, result), List.of(new JobReport(step, SECOND, 0, "", "", new byte[0])));
+    node.jobs.save(
+        job(id, result), List.of(new JobReport(step, 0, SECOND, 0, "", "", new byte[0])));
   }
 
   private ClientRecord job(String id, Verdict verdict) {

@@ -14,6 +14,7 @@ import io.phial.core.report.Report.Run.Step;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
 import java.util.List;
+import java.util.Map;
 import java.util.function.LongUnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,7 +37,7 @@ final class JobStoreTest {
     var facts =
         nodes.stream().map(it -> new JobStore(it.replicatedStore, SECOND, ids -> {})).toList();
     nodes.forEach(ReplicatedStoresFixture.Node::start);
-    var run = new JobReport(Step.SUCCESS, SECOND, 0, "", "", new byte[0]);
+    var run = new JobReport(Step.SUCCESS, 0, SECOND, 0, "", "", new byte[0]);
     facts.get(0).save(job(Verdict.ALIVE), List.of(run));
     stores.pass(5_000);
     facts.forEach(it -> it.take("backup"));
@@ -63,7 +64,7 @@ final class JobStoreTest {
   }
 
   private static List<JobReport> run(Step step) {
-    return List.of(new JobReport(step, SECOND, 0, "", "", new byte[0]));
+    return List.of(new JobReport(step, 0, SECOND, 0, "", "", new byte[0]));
   }
 
   /**
@@ -129,6 +130,20 @@ final class JobStoreTest {
     facts.get(0).save(running.with(Verdict.DEAD, last, 0), run(Step.START));
     stores.pass(1_000);
     assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(Verdict.DEAD);
+  }
+
+  @Test
+  void shouldTellTheNextOwnerWhichRunsHaveEndedInTheLastMinute() {
+    List<JobStore> facts = threeNodesWithAJob();
+    for (long run = 1; run <= 4; run++) {
+      var end = new JobReport(Step.SUCCESS, run, SECOND, 0, "", "", new byte[0]);
+      facts.get((int) run % 2).save(job(Verdict.ALIVE), List.of(end));
+      stores.pass(25_000);
+    }
+
+    Map<Long, Long> ages = facts.get(2).endedRuns("backup");
+    assertThat(ages).containsOnlyKeys(2L, 3L, 4L);
+    assertThat(ages.get(3L)).isCloseTo(50 * SECOND, within(SECOND));
   }
 
   @Test
