@@ -57,6 +57,7 @@ final class HttpProtocol extends ClientProtocol {
   private long beatNanos;
   private long notBeforeNanos;
   private int failures;
+  private int refusals;
   private boolean isBackground;
 
   /** A node has refused the last beat, because this id is that of a job. */
@@ -129,7 +130,7 @@ final class HttpProtocol extends ClientProtocol {
     }
     if (isFailureOfChecks() && !Objects.equals(explained, durableReports.pending())) {
       explained = durableReports.pending();
-      sendResults();
+      sendResults(nowNanos);
       return;
     }
     if (!isBeatDue && !durableReports.isPending()) {
@@ -160,11 +161,12 @@ final class HttpProtocol extends ClientProtocol {
   void sendResultsIfDue(long nowNanos) {
     boolean isFree = !isWaiting && tracker.isRegistered();
     if (isFree && durableReports.permitsResults() && results.isDue(nowNanos)) {
-      sendResults();
+      sendResults(nowNanos);
     }
   }
 
-  private void sendResults() {
+  private void sendResults(long nowNanos) {
+    sentNanos = nowNanos;
     isWaiting = true;
     isWaitingForResults = true;
     CheckResults latest = takeResults();
@@ -254,6 +256,9 @@ final class HttpProtocol extends ClientProtocol {
 
   void onAnswer(Answer answer, long nowNanos) {
     isWaiting = false;
+    // After a timeout, a proxy may still have other nodes behind the same address.
+    boolean isRefused = answer.status == 0 && nowNanos - sentNanos < ANSWER_MILLIS_MIN * MILLI;
+    refusals = isRefused ? refusals + 1 : 0;
     if (isWaitingForResults) {
       isWaitingForResults = false;
       if (answer.status == 0) {
@@ -312,7 +317,7 @@ final class HttpProtocol extends ClientProtocol {
     } else {
       tracker.unreachable(tracker.node(), failures, answer.problem);
     }
-    durableReports.unreachable(answer.status == 0 && rounds > 0);
+    durableReports.unreachable(refusals >= tracker.size());
     // Another attempt would get the same answer. A token may be renewed, though.
     if (isCurrent && (answer.status == 400 || answer.status == 403 || answer.status == 409)) {
       durableReports.fail(tracker.problem(), nowNanos);
