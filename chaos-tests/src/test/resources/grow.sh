@@ -102,6 +102,8 @@ done
 
 # nginx must not wait for a node that hangs. 28 is curl's timeout.
 kill -STOP $node
+# All at once, because nginx avoids a node for a while after one timeout.
+curl -sS --max-time 30 --parallel --parallel-immediate "$ping/3?try=[1-6]"
 for _ in 1 2 3 4; do api shop --max-time 30 -X PUT "$PHIAL_NODE/v1/clients/shop/worker/beat?interval=10s" || [ $? != 28 ]; done
 kill -CONT $node
 await '' curl -fsS 10.0.0.1:8080/readyz
