@@ -326,11 +326,11 @@ class JobRunsTest {
     ClientSpec earlier = HOURLY.withIncarnation(7);
     report(earlier, SUCCESS);
     report(HOURLY.withIncarnation(8), FAILURE);
-    f.pass(500 * seconds);
+    f.pass(500L * seconds);
     if (hasMoved) {
       killOwner();
     }
-    f.pass(500 * seconds);
+    f.pass(500L * seconds);
     report(earlier, SUCCESS);
     assertThat(f.verdict()).isEqualTo(end);
   }
