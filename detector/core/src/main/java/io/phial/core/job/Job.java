@@ -3,13 +3,16 @@ package io.phial.core.job;
 import static io.phial.common.Nanos.HOUR;
 import static io.phial.common.Nanos.MILLI;
 
+import io.phial.Verdict;
 import io.phial.common.DurationText;
 import io.phial.core.clock.ShardClock;
 import io.phial.core.record.ClientRecord;
+import io.phial.core.record.Evidence;
 import io.phial.core.record.LastVerdict;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.ClientType;
 import io.phial.core.spec.Cron;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -213,27 +216,40 @@ public final class Job {
   }
 
   /**
-   * Corrects the record of an owner that took a start without knowing of the success before it. A
-   * DEAD stays if a run may have been missed, or may have hung, after that success.
+   * Corrects the record of an owner that took a start without knowing of the success before it. The
+   * job is DEAD if a run was missed or has hung since that success. All times are in Unix time.
    *
-   * @param successMillis in Unix time
+   * @param otherStartsMillis starts without an end that the record may lack
    */
-  public static ClientRecord afterSuccess(ClientRecord record, long successMillis) {
+  public static ClientRecord afterSuccess(
+      ClientRecord record, long successMillis, long... otherStartsMillis) {
     long startedMillis = record.startedEpochMillis();
     if (startedMillis < successMillis) {
       return record;
     }
     // The success has ended the runs before it.
     long firstStartMillis =
-        record.lastSeenEpochMillis() < successMillis ? startedMillis : record.lastSeenEpochMillis();
-    LastVerdict last = record.last();
+        LongStream.concat(
+                LongStream.of(record.lastSeenEpochMillis()), LongStream.of(otherStartsMillis))
+            .filter(millis -> millis >= successMillis)
+            .reduce(startedMillis, Math::min);
     Job job = new Job();
     job.declare(record.spec());
-    boolean mayBeDead =
+    long runMillisMax = job.longestRunNanos() / MILLI;
+    boolean isDead =
         job.isMissed(successMillis, firstStartMillis)
-            || last == null
-            || last.atEpochMillis() - successMillis >= job.longestRunNanos() / MILLI;
-    return record.isOver() && mayBeDead ? record : record.runningSince(firstStartMillis);
+            || startedMillis - firstStartMillis >= runMillisMax;
+    LastVerdict last = record.last();
+    if (record.isOver()
+        && (isDead || last == null || last.atEpochMillis() - successMillis >= runMillisMax)) {
+      return record;
+    }
+    ClientRecord running = record.runningSince(firstStartMillis);
+    String reason = "a run was missed or has not ended since the last success";
+    var death = new LastVerdict(startedMillis, Verdict.DEAD, Evidence.SILENCE, reason);
+    return isDead
+        ? running.with(Verdict.DEAD, death.after(last), record.statedEpochMillis())
+        : running;
   }
 
   private boolean isMissed(long lastMillis, long startMillis) {

@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -66,8 +65,13 @@ public final class JobStore {
   /** The key of the clock of the last result that a record includes. */
   private static final String AFTER = "afterClock";
 
+  /** The key of the start of a run that had not ended when the present one started. */
+  private static final String OVERLAPPED = "overlappedMillis";
+
   /** The key of the logical clock at which a record was saved without a report. */
   private static final String WRITTEN = "writtenClock";
+
+  private static final long REPEAT_MICROS = Report.AGE_NANOS_MAX / 1_000;
 
   /** A job's quota has room for so many in its result. */
   private static final int ENDED_RUNS_MAX = 8;
@@ -103,10 +107,11 @@ public final class JobStore {
    * The details of the fact {@code result}.
    *
    * @param successMillis in Unix time; 0 after a failure
+   * @param startMillis of the first run after that success, in Unix time; or 0
    * @param runs the clock at which each of the latest named runs ended, by incarnation
    */
-  private record Result(long clock, long successMillis, Map<Long, Long> runs) {
-    static final Result NONE = new Result(0, 0, Map.of());
+  private record Result(long clock, long successMillis, long startMillis, Map<Long, Long> runs) {
+    static final Result NONE = new Result(0, 0, 0, Map.of());
 
     static Result of(@Nullable Row row) {
       return Objects.requireNonNullElse(
@@ -117,18 +122,21 @@ public final class JobStore {
       JsonObject ends = json.getJsonObject("runs", JsonObject.of());
       Map<Long, Long> runs = new HashMap<>();
       ends.fieldNames().forEach(run -> runs.put(Long.valueOf(run), ends.getLong(run)));
-      return new Result(json.getLong("clock", 0L), json.getLong("successMillis", 0L), runs);
+      return new Result(
+          json.getLong("clock", 0L), json.getLong("success", 0L), json.getLong("start", 0L), runs);
     }
 
     /** Leaves out the runs whose reports nobody repeats any more. */
     String encode() {
       JsonObject ends = JsonObject.of();
       runs.entrySet().stream()
-          .filter(run -> run.getKey() != 0 && clock - run.getValue() < Report.AGE_NANOS_MAX / 1_000)
+          .filter(run -> run.getKey() != 0 && clock - run.getValue() < REPEAT_MICROS)
           .sorted(Map.Entry.<Long, Long>comparingByValue().reversed())
           .limit(ENDED_RUNS_MAX)
           .forEach(run -> ends.put(run.getKey().toString(), run.getValue()));
-      return JsonObject.of("clock", clock, "successMillis", successMillis, "runs", ends).encode();
+      return JsonObject.of(
+              "clock", clock, "success", successMillis, "start", startMillis, "runs", ends)
+          .encode();
     }
   }
 
@@ -228,7 +236,9 @@ public final class JobStore {
       long afterClock = detail(job, AFTER, 0);
       resultClocks.put(id, Math.max(afterClock, result.clock));
       if (result.clock > afterClock && result.successMillis != 0) {
-        record = Job.afterSuccess(record, result.successMillis);
+        record =
+            Job.afterSuccess(
+                record, result.successMillis, result.startMillis, detail(job, OVERLAPPED, 0));
       }
     }
     ClientRecord failed = failure == null ? null : decode(failure);
@@ -246,9 +256,15 @@ public final class JobStore {
 
   /** Returns the nanoseconds since each of a job's latest runs ended, by incarnation. */
   public Map<Long, Long> endedRuns(String id) {
-    long now = replicatedStore.clock();
-    Map<Long, Long> ages = new HashMap<>(Result.of(replicatedStore.present(RESULT, id)).runs);
-    ages.replaceAll((run, clock) -> TimeUnit.MICROSECONDS.toNanos(Math.abs(now - clock)));
+    Row job = replicatedStore.present(JOB, id);
+    Map<Long, Long> ages = new HashMap<>();
+    for (var run : Result.of(replicatedStore.present(RESULT, id)).runs.entrySet()) {
+      long ageMicros = Math.abs(replicatedStore.clock() - run.getValue());
+      // If a crash has lost the other rows of a run, its repeat must count.
+      if (job != null && run.getValue() <= job.clock() && ageMicros < REPEAT_MICROS) {
+        ages.put(run.getKey(), 1_000 * ageMicros);
+      }
+    }
     return ages;
   }
 
@@ -315,11 +331,16 @@ public final class JobStore {
     JobReport end = reports.stream().filter(JobReport::isEnd).reduce((a, b) -> b).orElse(null);
     if (end != null && !isRetired) {
       resultClocks.merge(id, clock, Math::max);
-      rows.add(writeResult(record, reports, end, clock));
     }
     JsonObject json =
         JsonObject.of(
             "record", ClientRecordCodec.encode(record), AFTER, resultClocks.getOrDefault(id, 0L));
+    if (before != null && end == null && record.startedEpochMillis() != 0) {
+      ClientRecord previous = reports.isEmpty() ? null : decode(before);
+      json.put(
+          OVERLAPPED,
+          previous == null ? detail(before, OVERLAPPED, 0) : previous.startedEpochMillis());
+    }
     // Without a report, the row's clock does not tell when it was written.
     String details =
         (reports.isEmpty() ? json.put(WRITTEN, replicatedStore.clock()) : json).encode();
@@ -348,6 +369,10 @@ public final class JobStore {
     long generation = before == null ? 0 : before.generation() + (isListed ? 0 : 1);
     String state = isRetired ? Row.REMOVED : record.verdict().name();
     rows.add(replicatedStore.write(new Row.Text(JOB, id, state, details), generation, clock));
+    if (!reports.isEmpty() && !isRetired) {
+      // This comes last, because it makes a repeat of the run void.
+      rows.addAll(writeResult(record, reports, end, clock));
+    }
     // After a start, the owner may still lack a failure that another node has.
     if (isRetired) {
       known.remove(id);
@@ -358,15 +383,28 @@ public final class JobStore {
     return rows;
   }
 
-  private Row writeResult(ClientRecord record, List<JobReport> reports, JobReport end, long clock) {
+  private List<Row> writeResult(
+      ClientRecord record, List<JobReport> reports, @Nullable JobReport end, long clock) {
     String id = record.spec().id();
     Row before = replicatedStore.fact(RESULT, id);
-    Map<Long, Long> runs = new HashMap<>(Result.of(before).runs);
-    reports.forEach(run -> runs.put(run.incarnation(), clock));
-    var result =
-        new Result(clock, end.step() == Step.SUCCESS ? record.lastSeenEpochMillis() : 0, runs);
+    Result last = Result.of(before);
+    long startMillis = record.startedEpochMillis();
+    Result next;
+    if (end != null) {
+      Map<Long, Long> runs = new HashMap<>(last.runs);
+      reports.forEach(run -> runs.put(run.incarnation(), clock));
+      long successMillis = end.step() == Step.SUCCESS ? record.lastSeenEpochMillis() : 0;
+      next = new Result(clock, successMillis, startMillis, runs);
+    } else if (last.successMillis != 0 && last.startMillis == 0) {
+      next = new Result(last.clock, last.successMillis, startMillis, last.runs);
+    } else {
+      return List.of();
+    }
     long generation = before == null ? 0 : before.generation() + (before.isRemoval() ? 1 : 0);
-    return replicatedStore.write(new Row.Text(RESULT, id, "", result.encode()), generation, clock);
+    // A start must not supersede a later result that this node has missed.
+    long rowClock = next.clock + (end == null ? 1 : 0);
+    return List.of(
+        replicatedStore.write(new Row.Text(RESULT, id, "", next.encode()), generation, rowClock));
   }
 
   /**

@@ -10,12 +10,12 @@ import io.phial.core.owner.JobReport;
 import io.phial.core.record.ClientRecord;
 import io.phial.core.record.Evidence;
 import io.phial.core.record.LastVerdict;
+import io.phial.core.replication.Row;
 import io.phial.core.report.Report.Run.Step;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
 import java.util.List;
 import java.util.Map;
-import java.util.function.LongUnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -67,56 +67,52 @@ final class JobStoreTest {
     return List.of(new JobReport(step, 0, SECOND, 0, "", "", new byte[0]));
   }
 
-  /**
-   * Times are seconds after the success. The job is due every 100 s with a grace of 10 s, and a run
-   * may take 50 s.
-   */
+  /** Returns a job that is due every 100 s with a grace of 10 s. A run may take 50 s. */
+  private static ClientRecord timed(Verdict verdict, long decided, long seen, long started) {
+    var schedule = new Schedule("", "", 100 * SECOND, 10 * SECOND, 50 * SECOND);
+    ClientSpec spec = ClientSpec.of("backup").withSchedule(schedule);
+    var last = new LastVerdict(decided, verdict, Evidence.SILENCE, "");
+    byte[] none = {};
+    return new ClientRecord(
+        spec, "n1", verdict, seen, none, 0, 0, last, 0, 0, false, false, started, 0, 0, none, null,
+        0);
+  }
+
+  /** Times are seconds after the success. The last column is the side of a start at 5 s. */
   @ParameterizedTest
   @CsvSource({
-    "DEAD, -30, 20, 20, ALIVE, 20", // the success has ended that failure
-    "DEAD, 10, 20, 20, ALIVE, 20", // it was the run that seemed to be missed
-    "ALIVE, -20, -20, 20, ALIVE, 20", // it has ended the run that seemed to go on
-    "DEAD, 30, -20, 20, ALIVE, 20", // or that seemed to hang
-    "DEAD, -30, 115, 115, DEAD, 115", // the next run was missed too
-    "DEAD, 55, 60, 60, DEAD, 60" // or may have hung
+    "DEAD, -30, 20, 20, ALIVE, 20,", // the success has ended that failure
+    "DEAD, 10, 20, 20, ALIVE, 20,", // it was the run that seemed to be missed
+    "ALIVE, -20, -20, 20, ALIVE, 20,", // it has ended the run that seemed to go on
+    "DEAD, 30, -20, 20, ALIVE, 20,", // or that seemed to hang
+    "DEAD, -30, 115, 115, DEAD, 115,", // the next run was missed too
+    "ALIVE, -20, -20, 115, DEAD, 115,",
+    "DEAD, 55, 60, 60, DEAD, 60,", // or may have hung
+    "DEAD, -30, 60, 60, DEAD, 60, 0",
+    "ALIVE, -30, 60, 60, DEAD, 5, 0",
+    "DEAD, -30, 20, 20, ALIVE, 5, 0", // or may yet hang
+    "DEAD, -30, 20, 20, ALIVE, 5, 2"
   })
   void shouldNotLetAStartUndoASuccessThatItsNodeHasMissed(
-      Verdict stale, long decided, long seen, long started, Verdict right, long rightSince) {
+      Verdict stale,
+      long decided,
+      long seen,
+      long started,
+      Verdict right,
+      long since,
+      Integer side) {
     List<JobStore> facts = threeNodesWithAJob();
     nodes.get(2).isCutOff = true;
     stores.pass(3_000);
-    long successMillis = nodes.get(0).replicatedStore.epochMillis();
-    LongUnaryOperator at = seconds -> successMillis + 1_000 * seconds;
-    var schedule = new Schedule("", "", 100 * SECOND, 10 * SECOND, 50 * SECOND);
-    ClientSpec spec = ClientSpec.of("backup").withSchedule(schedule);
-    byte[] none = {};
-    facts
-        .get(0)
-        .save(new ClientRecord(spec, "n1", Verdict.ALIVE, successMillis, none), run(Step.SUCCESS));
+    long success = nodes.get(0).replicatedStore.epochMillis();
+    facts.get(0).save(timed(Verdict.ALIVE, success, success, 0), run(Step.SUCCESS));
+    if (side != null) {
+      long early = success + 5_000;
+      facts.get(side).save(timed(Verdict.ALIVE, success, early, early), run(Step.START));
+    }
     stores.pass(1_000 * started);
-    var last = new LastVerdict(at.applyAsLong(decided), stale, Evidence.SILENCE, "");
-    long seenMillis = at.applyAsLong(seen);
-    long startMillis = at.applyAsLong(started);
-    var running =
-        new ClientRecord(
-            spec,
-            "n3",
-            stale,
-            seenMillis,
-            none,
-            0,
-            0,
-            last,
-            0,
-            0,
-            false,
-            false,
-            startMillis,
-            0,
-            0,
-            none,
-            null,
-            0);
+    ClientRecord running =
+        timed(stale, success + 1_000 * decided, success + 1_000 * seen, success + 1_000 * started);
     facts.get(2).save(running, run(Step.START));
     nodes.get(2).isCutOff = false;
     stores.pass(30_000);
@@ -124,12 +120,25 @@ final class JobStoreTest {
     assertThat(facts)
         .extracting(it -> it.take("backup"))
         .extracting(ClientRecord::verdict, ClientRecord::lastSeenEpochMillis)
-        .containsOnly(tuple(right, at.applyAsLong(rightSince)));
+        .containsOnly(tuple(right, success + 1_000 * since));
 
     // This owner knows of the success, so its verdict stands.
-    facts.get(0).save(running.with(Verdict.DEAD, last, 0), run(Step.START));
+    facts.get(0).save(running.with(Verdict.DEAD, running.last(), 0), run(Step.START));
     stores.pass(1_000);
     assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(Verdict.DEAD);
+  }
+
+  @Test
+  void shouldNotTakeARunForEndedIfOnlyItsResultHasArrived() {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.get(2).isCutOff = true;
+    var end = new JobReport(Step.FAILURE, 7, SECOND, 0, "", "", new byte[0]);
+    facts.get(0).save(job(Verdict.DEAD), List.of(end));
+    Row result = nodes.get(0).replicatedStore.fact(JobStore.RESULT, "backup");
+    nodes.get(2).replicatedStore.write(result.text(), result.generation(), result.clock());
+
+    assertThat(facts.get(0).endedRuns("backup")).containsOnlyKeys(7L);
+    assertThat(facts.get(2).endedRuns("backup")).isEmpty();
   }
 
   @Test
@@ -142,7 +151,7 @@ final class JobStoreTest {
     }
 
     Map<Long, Long> ages = facts.get(2).endedRuns("backup");
-    assertThat(ages).containsOnlyKeys(2L, 3L, 4L);
+    assertThat(ages).containsOnlyKeys(3L, 4L);
     assertThat(ages.get(3L)).isCloseTo(50 * SECOND, within(SECOND));
   }
 
