@@ -73,7 +73,7 @@ public final class JobStore {
 
   private static final long REPEAT_MICROS = Report.AGE_NANOS_MAX / 1_000;
 
-  /** A job's quota has room for so many in its result. */
+  /** A result cannot be refused, so it must stay small. */
   private static final int ENDED_RUNS_MAX = 8;
 
   /** Two records of the same report differ by rounding. */

@@ -92,9 +92,9 @@ public final class StorageQuota {
       case EXPECTATION -> Math.max(2 * fact.bytes(), flatBytes(fact.details()));
       case MUTE -> PROBE_BYTES;
       case SESSION -> Math.max(fact.bytes(), SESSION_BYTES);
-      // A job pays for its result and its failure in advance, since they cannot be refused.
-      case JobStore.JOB -> 3 * fact.bytes();
-      case JobStore.FAILURE, JobStore.RESULT -> 0;
+      // A job pays for its failure in advance, since that cannot be refused.
+      case JobStore.JOB -> 2 * fact.bytes();
+      case JobStore.FAILURE -> 0;
       default -> fact.bytes();
     };
   }
