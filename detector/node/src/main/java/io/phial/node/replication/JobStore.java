@@ -25,6 +25,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -76,6 +77,9 @@ public final class JobStore {
   /** A result cannot be refused, so it must stay small. */
   private static final int ENDED_RUNS_MAX = 8;
 
+  /** A job whose runs all hang must not fill the memory with their starts. */
+  private static final int STARTS_MAX = 8;
+
   /** Two records of the same report differ by rounding. */
   private static final long ROUNDING_MILLIS = 1_000;
 
@@ -102,6 +106,9 @@ public final class JobStore {
 
   /** When a run succeeded, by the logical clock and in this disk's running time. */
   private record Success(long clock, long runningMillis) {}
+
+  /** Likewise for a start, in one generation of its job. */
+  private record Start(long generation, long clock, long runningMillis) {}
 
   /**
    * The details of the fact {@code result}.
@@ -149,6 +156,9 @@ public final class JobStore {
   /** The last success that this process has saved of each job that is not retired. */
   private final Map<String, Success> successes = new ConcurrentHashMap<>();
 
+  /** The first starts that this process has saved of each job since the last end of a run. */
+  private final Map<String, List<Start>> starts = new ConcurrentHashMap<>();
+
   /** The clock of the last result that the owner has, of each job that is not retired. */
   private final Map<String, Long> resultClocks = new ConcurrentHashMap<>();
 
@@ -174,6 +184,7 @@ public final class JobStore {
                   .distinct()
                   .toList();
           ids.forEach(this::endEarlierFailure);
+          ids.forEach(this::keepFirstStart);
           rows.stream()
               .filter(row -> row.isRemoval() && row.text().kind().equals(JOB))
               .map(row -> row.text().subject())
@@ -181,6 +192,7 @@ public final class JobStore {
               .forEach(
                   id -> {
                     successes.remove(id);
+                    starts.remove(id);
                     resultClocks.remove(id);
                   });
           if (!ids.isEmpty()) {
@@ -369,6 +381,15 @@ public final class JobStore {
     long generation = before == null ? 0 : before.generation() + (isListed ? 0 : 1);
     String state = isRetired ? Row.REMOVED : record.verdict().name();
     rows.add(replicatedStore.write(new Row.Text(JOB, id, state, details), generation, clock));
+    if (end != null) {
+      starts.remove(id);
+    }
+    if (!reports.isEmpty() && record.startedEpochMillis() != 0 && !isRetired) {
+      starts.merge(
+          id,
+          List.of(new Start(generation, clock, replicatedStore.runningMillis())),
+          (old, one) -> Stream.concat(old.stream(), one.stream()).limit(STARTS_MAX).toList());
+    }
     if (!reports.isEmpty() && !isRetired) {
       // This comes last, because it makes a repeat of the run void.
       rows.addAll(writeResult(record, reports, end, clock));
@@ -449,6 +470,42 @@ public final class JobStore {
         && success.clock - failure.generation() > 1_000 * ROUNDING_MILLIS) {
       var text = new Row.Text(FAILURE, id, Row.REMOVED, "{}");
       replicatedStore.write(text, failure.generation(), replicatedStore.clock());
+    }
+  }
+
+  /**
+   * Puts a start back into a record that another node wrote for a later one, without knowing of it.
+   * Runs that overlap count from the first start, or a hang would be reported late.
+   */
+  private void keepFirstStart(String id) {
+    Row job = replicatedStore.present(JOB, id);
+    if (job == null || !starts.containsKey(id)) {
+      return;
+    }
+    long endClock =
+        Math.max(detail(job, AFTER, 0), Result.of(replicatedStore.present(RESULT, id)).clock);
+    Predicate<Start> isOpen = it -> it.generation == job.generation() && it.clock > endClock;
+    List<Start> open =
+        starts.computeIfPresent(
+            id,
+            (key, all) ->
+                all.stream().anyMatch(isOpen) ? all.stream().filter(isOpen).toList() : null);
+    ClientRecord record = decode(job);
+    if (open == null || record == null || record.isOver() || record.startedEpochMillis() == 0) {
+      return;
+    }
+    Start first = open.get(0);
+    // This is by the wall clock of the record, which may differ from ours.
+    long firstMillis = job.atMillis() - (job.bornMillis() - first.runningMillis);
+    if (job.clock() - first.clock > 1_000 * ROUNDING_MILLIS
+        && record.lastSeenEpochMillis() - firstMillis > ROUNDING_MILLIS) {
+      String details =
+          new JsonObject(job.text().details())
+              .put("record", ClientRecordCodec.encode(record.runningSince(firstMillis)))
+              .put(WRITTEN, replicatedStore.clock())
+              .encode();
+      var text = new Row.Text(JOB, id, Verdict.ALIVE.name(), details);
+      replicatedStore.write(text, job.generation(), job.clock() + 1);
     }
   }
 

@@ -128,6 +128,32 @@ final class JobStoreTest {
     assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(Verdict.DEAD);
   }
 
+  /** One side takes a start at 10 s, the other at 30 s, and a success at the given second. */
+  @ParameterizedTest
+  @CsvSource({"0, 2, 0, 10", "2, 0, 0, 10", "2, 0, 5, 10", "2, 0, 20, 30", "0, 2, 20, 30"})
+  void shouldCountARunFromTheFirstStartThatEitherSideOfAPartitionTook(
+      int firstSide, int secondSide, int successSecond, long since) {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.get(2).isCutOff = true;
+    long origin = nodes.get(0).replicatedStore.epochMillis();
+    for (int second = 1; second <= 30; second++) {
+      stores.pass(1_000);
+      long now = origin + 1_000 * second;
+      if (second == successSecond) {
+        facts.get(secondSide).save(timed(Verdict.ALIVE, now, now, 0), run(Step.SUCCESS));
+      } else if (second == 10 || second == 30) {
+        JobStore side = facts.get(second == 10 ? firstSide : secondSide);
+        side.save(timed(Verdict.ALIVE, origin, now, now), run(Step.START));
+      }
+    }
+    nodes.get(2).isCutOff = false;
+    stores.pass(30_000);
+
+    assertThat(facts)
+        .extracting(it -> it.take("backup").lastSeenEpochMillis() - origin)
+        .allSatisfy(millis -> assertThat(millis).isCloseTo(1_000 * since, within(100L)));
+  }
+
   @Test
   void shouldNotTakeARunForEndedIfOnlyItsResultHasArrived() {
     List<JobStore> facts = threeNodesWithAJob();
