@@ -57,9 +57,6 @@ import org.jspecify.annotations.Nullable;
  * injects the faults. The clock is the wall clock, because the nodes' events use it.
  */
 final class ProcessBackend implements Backend, AutoCloseable {
-  /** Clients that stand still for this long are not the clients of their stories. */
-  private static final long STALL_MILLIS = 2_000;
-
   /** Time for the history to catch up after packet loss. */
   private static final long CATCH_UP_MILLIS = 15_000;
 
@@ -166,7 +163,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
         new ScriptRunner(script, this, history, () -> chores.add(() -> isOver = true));
     loop.runOnContext(
         unused -> {
-          watchForStalls();
+          watchForStalls(new StallWatch(history::couldNotCheck));
           run.start();
         });
     while (!isOver) {
@@ -191,17 +188,13 @@ final class ProcessBackend implements Backend, AutoCloseable {
     }
   }
 
-  private void watchForStalls() {
+  private void watchForStalls(StallWatch watch) {
     long dueMillis = nowMillis() + WATCH_MILLIS;
     later(
         WATCH_MILLIS,
         () -> {
-          long lateMillis = nowMillis() - dueMillis;
-          if (Math.abs(lateMillis) > STALL_MILLIS) {
-            String when = History.seconds(lateMillis) + " from " + History.seconds(dueMillis);
-            history.couldNotCheck("the clients stood still for " + when);
-          }
-          watchForStalls();
+          watch.onTimer(dueMillis, nowMillis());
+          watchForStalls(watch);
         });
   }
 
