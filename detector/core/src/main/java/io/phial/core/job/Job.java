@@ -252,6 +252,15 @@ public final class Job {
         : running;
   }
 
+  /**
+   * Corrects the record of a running job whose owner did not know of an earlier start, at this Unix
+   * time. The job is DEAD if that run had hung by the record's start.
+   */
+  public static ClientRecord afterEarlierStart(ClientRecord record, long startMillis) {
+    // No run can be missed between a success and a start at the same instant.
+    return afterSuccess(record, startMillis, startMillis);
+  }
+
   private boolean isMissed(long lastMillis, long startMillis) {
     long dueMillis =
         cron == null

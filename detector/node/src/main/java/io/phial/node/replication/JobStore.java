@@ -25,7 +25,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -78,7 +77,7 @@ public final class JobStore {
   private static final int ENDED_RUNS_MAX = 8;
 
   /** A job whose runs all hang must not fill the memory with their starts. */
-  private static final int STARTS_MAX = 8;
+  private static final int STARTS_MAX = 16;
 
   /** Two records of the same report differ by rounding. */
   private static final long ROUNDING_MILLIS = 1_000;
@@ -156,7 +155,7 @@ public final class JobStore {
   /** The last success that this process has saved of each job that is not retired. */
   private final Map<String, Success> successes = new ConcurrentHashMap<>();
 
-  /** The first starts that this process has saved of each job since the last end of a run. */
+  /** The first and the latest starts that this process has saved of each running job. */
   private final Map<String, List<Start>> starts = new ConcurrentHashMap<>();
 
   /** The clock of the last result that the owner has, of each job that is not retired. */
@@ -388,7 +387,7 @@ public final class JobStore {
       starts.merge(
           id,
           List.of(new Start(generation, clock, replicatedStore.runningMillis())),
-          (old, one) -> Stream.concat(old.stream(), one.stream()).limit(STARTS_MAX).toList());
+          JobStore::joined);
     }
     if (!reports.isEmpty() && !isRetired) {
       // This comes last, because it makes a repeat of the run void.
@@ -414,7 +413,12 @@ public final class JobStore {
     if (end != null) {
       Map<Long, Long> runs = new HashMap<>(last.runs);
       reports.forEach(run -> runs.put(run.incarnation(), clock));
-      long successMillis = end.step() == Step.SUCCESS ? record.lastSeenEpochMillis() : 0;
+      // A start is dated by when a node read it, so a success that has waited must be too.
+      long readMillis =
+          record.statedEpochMillis() == 0
+              ? record.lastSeenEpochMillis()
+              : Math.min(record.statedEpochMillis(), record.lastSeenEpochMillis());
+      long successMillis = end.step() == Step.SUCCESS ? readMillis : 0;
       next = new Result(clock, successMillis, startMillis, runs);
     } else if (last.successMillis != 0 && last.startMillis == 0) {
       next = new Result(last.clock, last.successMillis, startMillis, last.runs);
@@ -473,40 +477,73 @@ public final class JobStore {
     }
   }
 
+  private static List<Start> joined(List<Start> earlier, List<Start> later) {
+    List<Start> all = new ArrayList<>(earlier);
+    all.addAll(later);
+    if (all.size() > STARTS_MAX) {
+      all.remove(1);
+    }
+    return all;
+  }
+
   /**
-   * Puts a start back into a record that another node wrote for a later one, without knowing of it.
-   * Runs that overlap count from the first start, or a hang would be reported late.
+   * Puts a start back into a record that was written for a later one. Its writer may have missed
+   * that start, or the success before it. Runs that overlap count from the first start, or a hang
+   * would be reported late.
    */
   private void keepFirstStart(String id) {
     Row job = replicatedStore.present(JOB, id);
-    if (job == null || !starts.containsKey(id)) {
+    ClientRecord record = job == null || !starts.containsKey(id) ? null : decode(job);
+    if (job == null || record == null) {
       return;
     }
-    long endClock =
-        Math.max(detail(job, AFTER, 0), Result.of(replicatedStore.present(RESULT, id)).clock);
-    Predicate<Start> isOpen = it -> it.generation == job.generation() && it.clock > endClock;
+    Result result = Result.of(replicatedStore.present(RESULT, id));
+    long afterClock = detail(job, AFTER, 0);
+    Start first = firstStart(id, job.generation(), Math.max(afterClock, result.clock));
+    if (first == null
+        || record.startedEpochMillis() == 0
+        || job.clock() - first.clock < 1_000 * ROUNDING_MILLIS) {
+      return;
+    }
+    // Both are by the record's wall clock, and both can be too early: the logical clock may have
+    // jumped, and a row's age lacks the time in which its writer was down.
+    long firstMillis =
+        Math.max(
+            record.startedEpochMillis() - (job.clock() - first.clock) / 1_000,
+            job.atMillis() - (job.bornMillis() - first.runningMillis));
+    JsonObject details = new JsonObject(job.text().details());
+    if (result.clock > afterClock && result.successMillis != 0) {
+      // The owner corrects such a record when it takes it.
+      firstMillis = Math.max(firstMillis, result.successMillis);
+      long knownMillis = detail(job, OVERLAPPED, 0);
+      if (knownMillis >= result.successMillis && knownMillis - firstMillis < ROUNDING_MILLIS) {
+        return;
+      }
+      details.put(OVERLAPPED, firstMillis);
+    } else if (record.isOver() || record.lastSeenEpochMillis() - firstMillis < ROUNDING_MILLIS) {
+      return;
+    } else {
+      record = Job.afterEarlierStart(record, firstMillis);
+      details.put("record", ClientRecordCodec.encode(record));
+    }
+    details.put(WRITTEN, replicatedStore.clock());
+    var text = new Row.Text(JOB, id, record.verdict().name(), details.encode());
+    replicatedStore.write(text, job.generation(), job.clock() + 1);
+  }
+
+  /** Forgets the starts that a result has ended, and returns the first of the others, or null. */
+  private @Nullable Start firstStart(String id, long generation, long resultClock) {
     List<Start> open =
         starts.computeIfPresent(
             id,
-            (key, all) ->
-                all.stream().anyMatch(isOpen) ? all.stream().filter(isOpen).toList() : null);
-    ClientRecord record = decode(job);
-    if (open == null || record == null || record.isOver() || record.startedEpochMillis() == 0) {
-      return;
-    }
-    Start first = open.get(0);
-    // This is by the wall clock of the record, which may differ from ours.
-    long firstMillis = job.atMillis() - (job.bornMillis() - first.runningMillis);
-    if (job.clock() - first.clock > 1_000 * ROUNDING_MILLIS
-        && record.lastSeenEpochMillis() - firstMillis > ROUNDING_MILLIS) {
-      String details =
-          new JsonObject(job.text().details())
-              .put("record", ClientRecordCodec.encode(record.runningSince(firstMillis)))
-              .put(WRITTEN, replicatedStore.clock())
-              .encode();
-      var text = new Row.Text(JOB, id, Verdict.ALIVE.name(), details);
-      replicatedStore.write(text, job.generation(), job.clock() + 1);
-    }
+            (key, all) -> {
+              var rest =
+                  all.stream()
+                      .filter(it -> it.generation == generation && it.clock > resultClock)
+                      .toList();
+              return rest.isEmpty() ? null : rest;
+            });
+    return open == null ? null : open.get(0);
   }
 
   private long clockOfReport(ClientRecord record) {

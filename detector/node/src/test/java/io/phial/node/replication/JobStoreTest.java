@@ -106,11 +106,12 @@ final class JobStoreTest {
     stores.pass(3_000);
     long success = nodes.get(0).replicatedStore.epochMillis();
     facts.get(0).save(timed(Verdict.ALIVE, success, success, 0), run(Step.SUCCESS));
+    stores.pass(5_000);
     if (side != null) {
       long early = success + 5_000;
       facts.get(side).save(timed(Verdict.ALIVE, success, early, early), run(Step.START));
     }
-    stores.pass(1_000 * started);
+    stores.pass(1_000 * (started - 5));
     ClientRecord running =
         timed(stale, success + 1_000 * decided, success + 1_000 * seen, success + 1_000 * started);
     facts.get(2).save(running, run(Step.START));
@@ -152,6 +153,85 @@ final class JobStoreTest {
     assertThat(facts)
         .extracting(it -> it.take("backup").lastSeenEpochMillis() - origin)
         .allSatisfy(millis -> assertThat(millis).isCloseTo(1_000 * since, within(100L)));
+  }
+
+  /** Saves a start at this instant, of a job that has been running since the given one. */
+  private long start(JobStore at, long sinceMillis) {
+    long now = nodes.get(0).replicatedStore.epochMillis();
+    at.save(timed(Verdict.ALIVE, now, sinceMillis == 0 ? now : sinceMillis, now), run(Step.START));
+    return now;
+  }
+
+  private void assertAfterMerge(List<JobStore> facts, Verdict verdict, long sinceMillis) {
+    nodes.get(2).isCutOff = false;
+    stores.pass(30_000);
+    for (JobStore store : facts) {
+      assertThat(store.take("backup").verdict()).isEqualTo(verdict);
+      assertThat(store.take("backup").lastSeenEpochMillis()).isCloseTo(sinceMillis, within(100L));
+    }
+  }
+
+  @Test
+  void shouldNotDateTheFirstStartEarlyBecauseTheNodeOfTheSecondWasDown() {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.get(2).isCutOff = true;
+    long first = start(facts.get(0), 0);
+    stores.pass(5_000);
+    start(facts.get(2), 0);
+    stores.pass(3_000);
+    nodes.get(2).kill();
+    stores.pass(60_000);
+    stores.node("n3").start();
+
+    assertAfterMerge(facts.subList(0, 2), Verdict.ALIVE, first);
+  }
+
+  @Test
+  void shouldKeepAJobDeadWhoseFirstRunHadHungBeforeTheOtherSideTookAStart() {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.get(2).isCutOff = true;
+    long first = start(facts.get(0), 0);
+    stores.pass(55_000);
+    start(facts.get(2), 0);
+
+    assertAfterMerge(facts, Verdict.DEAD, first);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 20})
+  void shouldCountFromTheFirstOfManyStartsAfterASuccessThatTheirNodeHasMissed(int startsBefore) {
+    List<JobStore> facts = threeNodesWithAJob();
+    long old = start(facts.get(2), 0);
+    stores.pass(1_000);
+    nodes.get(2).isCutOff = true;
+    for (int i = 0; i < startsBefore; i++) {
+      stores.pass(500);
+      start(facts.get(2), old);
+    }
+    stores.pass(2_000);
+    long success = nodes.get(0).replicatedStore.epochMillis();
+    facts.get(0).save(timed(Verdict.ALIVE, success, success, 0), run(Step.SUCCESS));
+    for (int i = 0; i < 4; i++) {
+      stores.pass(5_000);
+      start(facts.get(2), old);
+    }
+
+    assertAfterMerge(facts, Verdict.ALIVE, success + 5_000);
+  }
+
+  @Test
+  void shouldNotLetAStartUndoASuccessThatWasWaitingForItsOwner() {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.get(2).isCutOff = true;
+    stores.pass(3_000);
+    long read = nodes.get(0).replicatedStore.epochMillis();
+    stores.pass(2_000);
+    facts.get(2).save(timed(Verdict.DEAD, read - 1, read + 2_000, read + 2_000), run(Step.START));
+    stores.pass(2_000);
+    ClientRecord late = timed(Verdict.ALIVE, read + 4_000, read + 4_000, 0);
+    facts.get(0).save(late.with(Verdict.ALIVE, late.last(), read), run(Step.SUCCESS));
+
+    assertAfterMerge(facts, Verdict.ALIVE, read + 2_000);
   }
 
   @Test
