@@ -195,12 +195,21 @@ public final class EventService {
    * @param mayBePartitioned whether other nodes may know better, regardless of which are reachable
    */
   public void offer(VerdictEvent event, boolean mayBePartitioned) {
-    append(event, isPartial(mayBePartitioned));
+    append(event, isPartial(mayBePartitioned || mayBeWithSuspectedNode(event)));
   }
 
   /** As {@link #offer}, but leaves it to the caller to write the row. */
   public Row.Text rowOf(VerdictEvent event, boolean mayBePartitioned) {
-    return EventRowCodec.text(event, slots.epoch(), isPartial(mayBePartitioned));
+    boolean isPartial = isPartial(mayBePartitioned || mayBeWithSuspectedNode(event));
+    return EventRowCodec.text(event, slots.epoch(), isPartial);
+  }
+
+  /** A client with a short interval can be DEAD before gossip has given up on a cut-off node. */
+  private boolean mayBeWithSuspectedNode(VerdictEvent event) {
+    return event.to().equals(Verdict.DEAD.name())
+        && event.basis() != null
+        && event.basis().evidence() != Evidence.REPORTED
+        && gossip.get().members().stream().anyMatch(it -> it.state() == PeerState.SUSPECT);
   }
 
   private Row append(VerdictEvent event, boolean isPartial) {
