@@ -139,7 +139,7 @@ final class JobStoreTest {
     long origin = nodes.get(0).replicatedStore.epochMillis();
     for (int second = 1; second <= 30; second++) {
       stores.pass(1_000);
-      long now = origin + 1_000 * second;
+      long now = origin + 1_000L * second;
       if (second == successSecond) {
         facts.get(secondSide).save(timed(Verdict.ALIVE, now, now, 0), run(Step.SUCCESS));
       } else if (second == 10 || second == 30) {
