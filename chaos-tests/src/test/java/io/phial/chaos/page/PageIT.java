@@ -25,6 +25,7 @@ import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.openqa.selenium.Keys;
@@ -441,15 +442,23 @@ class PageIT {
 
   @Test
   @Order(5)
+  @Timeout(900)
   void shouldFindOneOfAHundredThousandClients() throws Exception {
     open("/clients?search=device-");
     ChildProcess devices =
         startClients("device-", "--clients=100000", "--interval=1h", "--starts-per-second=8000");
     try {
+      // Busy nodes admit clients slowly, so only a count that stands still is a failure.
+      for (int shown = 0; shown < 100_000; shown = Math.max(shown, shownClients())) {
+        int before = shown;
+        browser.until("more than " + before + " clients", () -> shownClients() > before);
+      }
       browser.await("h2", "100,000 clients");
     } finally {
       devices.kill();
     }
+    // An overloaded node may refuse a query, and the browser logs that.
+    assertThat(browser.takeErrors()).allMatch(line -> line.contains("a status of 503"));
     assertThat(browser.texts(CLIENT)).hasSizeBetween(1, 100);
 
     browser.tabToAndType("#search", Keys.HOME, Keys.DELETE, Keys.DELETE, Keys.END, "73519");
@@ -534,6 +543,14 @@ class PageIT {
   private static void awaitChange(String selector) throws InterruptedException {
     List<String> before = browser.texts(selector);
     browser.until("a change of " + selector, () -> !browser.texts(selector).equals(before));
+  }
+
+  private int shownClients() {
+    return browser.texts("h2").stream()
+        .filter(text -> text.matches("[0-9,]+ clients"))
+        .mapToInt(text -> Integer.parseInt(text.replaceAll("[^0-9]", "")))
+        .max()
+        .orElse(0);
   }
 
   private static ChildProcess startClients(String idPrefix, String... options) throws IOException {
