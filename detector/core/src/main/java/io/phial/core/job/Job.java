@@ -12,6 +12,7 @@ import io.phial.core.record.LastVerdict;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.ClientType;
 import io.phial.core.spec.Cron;
+import io.phial.core.spec.Schedule;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -219,10 +220,15 @@ public final class Job {
    * Corrects the record of an owner that took a start without knowing of the success before it. The
    * job is DEAD if a run was missed or has hung since that success. All times are in Unix time.
    *
+   * @param expected the schedule that an operator has set, or null. Either it or that of the record
+   *     may be outdated, so a DEAD needs both.
    * @param otherStartsMillis starts without an end that the record may lack
    */
   public static ClientRecord afterSuccess(
-      ClientRecord record, long successMillis, long... otherStartsMillis) {
+      ClientRecord record,
+      @Nullable Schedule expected,
+      long successMillis,
+      long... otherStartsMillis) {
     long startedMillis = record.startedEpochMillis();
     if (startedMillis < successMillis) {
       return record;
@@ -236,9 +242,11 @@ public final class Job {
     Job job = new Job();
     job.declare(record.spec());
     long runMillisMax = job.longestRunNanos() / MILLI;
-    boolean isDead =
-        job.isMissed(successMillis, firstStartMillis)
-            || startedMillis - firstStartMillis >= runMillisMax;
+    boolean isDead = job.hasFailed(successMillis, firstStartMillis, startedMillis);
+    if (isDead && expected != null) {
+      job.declare(record.spec().withSchedule(expected));
+      isDead = job.hasFailed(successMillis, firstStartMillis, startedMillis);
+    }
     LastVerdict last = record.last();
     if (record.isOver()
         && (isDead || last == null || last.atEpochMillis() - successMillis >= runMillisMax)) {
@@ -256,17 +264,20 @@ public final class Job {
    * Corrects the record of a running job whose owner did not know of an earlier start, at this Unix
    * time. The job is DEAD if that run had hung by the record's start.
    */
-  public static ClientRecord afterEarlierStart(ClientRecord record, long startMillis) {
+  public static ClientRecord afterEarlierStart(
+      ClientRecord record, @Nullable Schedule expected, long startMillis) {
     // No run can be missed between a success and a start at the same instant.
-    return afterSuccess(record, startMillis, startMillis);
+    return afterSuccess(record, expected, startMillis, startMillis);
   }
 
-  private boolean isMissed(long lastMillis, long startMillis) {
+  /** Whether the first start after a success was too late, or had hung by the next start. */
+  private boolean hasFailed(long lastMillis, long firstMillis, long nextMillis) {
     long dueMillis =
         cron == null
             ? lastMillis + intervalNanos / MILLI
             : cron.nextMillis(lastMillis + EARLY_MILLIS);
-    return intervalNanos > 0 && startMillis - dueMillis > graceNanos / MILLI;
+    return (intervalNanos > 0 && firstMillis - dueMillis > graceNanos / MILLI)
+        || nextMillis - firstMillis >= longestRunNanos() / MILLI;
   }
 
   /** Counts the runs since the last report whose grace is over. None is due while one goes on. */

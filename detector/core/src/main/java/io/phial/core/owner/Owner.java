@@ -153,8 +153,12 @@ public final class Owner {
      */
     void saveJob(ClientRecord record, List<JobReport> reports, long durableReport);
 
-    /** Returns what the facts say about a job, or null if they know of none. */
-    @Nullable ClientRecord takeJob(String id);
+    /**
+     * Returns what the facts say about a job, or null if they know of none.
+     *
+     * @param expected the schedule that an operator has set, or null
+     */
+    @Nullable ClientRecord takeJob(String id, @Nullable Schedule expected);
 
     /** Returns the nanoseconds since each of a job's latest runs ended, by incarnation. */
     Map<Long, Long> endedRuns(String id);
@@ -1189,7 +1193,7 @@ public final class Owner {
       jobsToLoad.add(id);
       return;
     }
-    ClientRecord record = actions.takeJob(id);
+    ClientRecord record = actions.takeJob(id, scheduled.get(id));
     int row = shard.rowOf(id);
     boolean isJob = row != Shard.NONE && shard.jobs().contains(row);
     if (record == null && isJob && !isRetiredJob(row) && !scheduled.containsKey(id)) {

@@ -682,7 +682,7 @@ final class ClusterFixture {
     }
 
     @Override
-    public @Nullable ClientRecord takeJob(String client) {
+    public @Nullable ClientRecord takeJob(String client, @Nullable Schedule expected) {
       return jobs.get(client);
     }
 

@@ -21,6 +21,7 @@ import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
 import io.phial.core.shard.VerdictChange;
 import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.Schedule;
 import io.phial.node.availability.FailedCheckRows;
 import io.phial.node.config.DerivedLimits;
 import io.phial.node.events.TransitionLogger;
@@ -212,8 +213,8 @@ final class OwnerActions implements Owner.Actions {
   }
 
   @Override
-  public @Nullable ClientRecord takeJob(String id) {
-    return outputs.store().jobs().take(id);
+  public @Nullable ClientRecord takeJob(String id, @Nullable Schedule expected) {
+    return outputs.store().jobs().take(id, expected);
   }
 
   @Override

@@ -14,6 +14,7 @@ import io.phial.core.record.MalformedRecordException;
 import io.phial.core.replication.Row;
 import io.phial.core.report.Report;
 import io.phial.core.report.Report.Run.Step;
+import io.phial.core.spec.Schedule;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -70,6 +71,12 @@ public final class JobStore {
 
   /** The key of the logical clock at which a record was saved without a report. */
   private static final String WRITTEN = "writtenClock";
+
+  /** The key of a start that came before all those that the record's writer knew. */
+  private static final String FIRST = "firstStartMillis";
+
+  /** The key of the step of the wall clock between a record and a later row that has it. */
+  private static final String STEP = "stepMillis";
 
   private static final long REPEAT_MICROS = Report.AGE_NANOS_MAX / 1_000;
 
@@ -230,8 +237,12 @@ public final class JobStore {
     return contains(id) ? null : replicatedStore.quota().refusal(id);
   }
 
-  /** Returns a job's record for its owner, or null if it has none or was retired long ago. */
-  public @Nullable ClientRecord take(String id) {
+  /**
+   * Returns a job's record for its owner, or null if it has none or was retired long ago.
+   *
+   * @param expected the schedule that an operator has set, which the record may lack; or null
+   */
+  public @Nullable ClientRecord take(String id, @Nullable Schedule expected) {
     outdated.remove(id);
     known.remove(id);
     Row job = replicatedStore.fact(JOB, id);
@@ -246,10 +257,12 @@ public final class JobStore {
       Result result = Result.of(replicatedStore.present(RESULT, id));
       long afterClock = detail(job, AFTER, 0);
       resultClocks.put(id, Math.max(afterClock, result.clock));
+      long firstMillis = detail(job, FIRST, 0);
       if (result.clock > afterClock && result.successMillis != 0) {
-        record =
-            Job.afterSuccess(
-                record, result.successMillis, result.startMillis, detail(job, OVERLAPPED, 0));
+        long[] others = {result.startMillis, detail(job, OVERLAPPED, 0), firstMillis};
+        record = Job.afterSuccess(record, expected, result.successMillis, others);
+      } else if (firstMillis != 0) {
+        record = Job.afterEarlierStart(record, expected, firstMillis);
       }
     }
     ClientRecord failed = failure == null ? null : decode(failure);
@@ -292,9 +305,14 @@ public final class JobStore {
     }
     long ageMillisMin = replicatedStore.runningMillis() - job.bornMillis();
     long ageMillisMax = (replicatedStore.clock() - detail(job, WRITTEN, job.clock())) / 1_000;
-    long ageMillis = replicatedStore.epochMillis() - job.atMillis();
+    long ageMillis = replicatedStore.epochMillis() - writtenMillis(job);
     long stepMillis = ageMillis - Math.max(ageMillisMin, Math.min(ageMillis, ageMillisMax));
     return Math.abs(stepMillis) > MajorityWallClock.APART_MILLIS_MAX ? stepMillis : 0;
+  }
+
+  /** Returns when a job's row was written, by the wall clock that its record was made with. */
+  private static long writtenMillis(Row job) {
+    return job.atMillis() - detail(job, STEP, 0);
   }
 
   private static long detail(Row job, String key, long absent) {
@@ -487,9 +505,9 @@ public final class JobStore {
   }
 
   /**
-   * Puts a start back into a record that was written for a later one. Its writer may have missed
-   * that start, or the success before it. Runs that overlap count from the first start, or a hang
-   * would be reported late.
+   * Notes a start beside a record that was written for a later one. Its writer may have missed that
+   * start, or the success before it. Runs that overlap count from the first start, or a hang would
+   * be reported late. The owner corrects the record when it takes it.
    */
   private void keepFirstStart(String id) {
     Row job = replicatedStore.present(JOB, id);
@@ -510,23 +528,22 @@ public final class JobStore {
     long firstMillis =
         Math.max(
             record.startedEpochMillis() - (job.clock() - first.clock) / 1_000,
-            job.atMillis() - (job.bornMillis() - first.runningMillis));
+            writtenMillis(job) - (job.bornMillis() - first.runningMillis));
     JsonObject details = new JsonObject(job.text().details());
     if (result.clock > afterClock && result.successMillis != 0) {
-      // The owner corrects such a record when it takes it.
       firstMillis = Math.max(firstMillis, result.successMillis);
       long knownMillis = detail(job, OVERLAPPED, 0);
       if (knownMillis >= result.successMillis && knownMillis - firstMillis < ROUNDING_MILLIS) {
         return;
       }
       details.put(OVERLAPPED, firstMillis);
-    } else if (record.isOver() || record.lastSeenEpochMillis() - firstMillis < ROUNDING_MILLIS) {
+    } else if (record.isOver()
+        || detail(job, FIRST, record.lastSeenEpochMillis()) - firstMillis < ROUNDING_MILLIS) {
       return;
     } else {
-      record = Job.afterEarlierStart(record, firstMillis);
-      details.put("record", ClientRecordCodec.encode(record));
+      details.put(FIRST, firstMillis);
     }
-    details.put(WRITTEN, replicatedStore.clock());
+    details.put(STEP, clockStepMillis(id)).put(WRITTEN, replicatedStore.clock());
     var text = new Row.Text(JOB, id, record.verdict().name(), details.encode());
     replicatedStore.write(text, job.generation(), job.clock() + 1);
   }

@@ -40,7 +40,7 @@ final class JobStoreTest {
     var run = new JobReport(Step.SUCCESS, 0, SECOND, 0, "", "", new byte[0]);
     facts.get(0).save(job(Verdict.ALIVE), List.of(run));
     stores.pass(5_000);
-    facts.forEach(it -> it.take("backup"));
+    facts.forEach(it -> it.take("backup", null));
 
     nodes.get(0).isCutOff = true;
     facts.get(judgeOfDeath).save(job(Verdict.DEAD), List.of());
@@ -49,7 +49,9 @@ final class JobStoreTest {
     nodes.get(0).isCutOff = false;
     stores.pass(30_000);
 
-    assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(Verdict.DEAD);
+    assertThat(facts)
+        .extracting(it -> it.take("backup", null).verdict())
+        .containsOnly(Verdict.DEAD);
   }
 
   private List<JobStore> threeNodesWithAJob() {
@@ -59,7 +61,7 @@ final class JobStoreTest {
     nodes.forEach(ReplicatedStoresFixture.Node::start);
     facts.get(0).save(job(Verdict.ALIVE), run(Step.SUCCESS));
     stores.pass(5_000);
-    facts.forEach(it -> it.take("backup"));
+    facts.forEach(it -> it.take("backup", null));
     return facts;
   }
 
@@ -119,14 +121,16 @@ final class JobStoreTest {
     stores.pass(30_000);
 
     assertThat(facts)
-        .extracting(it -> it.take("backup"))
+        .extracting(it -> it.take("backup", null))
         .extracting(ClientRecord::verdict, ClientRecord::lastSeenEpochMillis)
         .containsOnly(tuple(right, success + 1_000 * since));
 
     // This owner knows of the success, so its verdict stands.
     facts.get(0).save(running.with(Verdict.DEAD, running.last(), 0), run(Step.START));
     stores.pass(1_000);
-    assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(Verdict.DEAD);
+    assertThat(facts)
+        .extracting(it -> it.take("backup", null).verdict())
+        .containsOnly(Verdict.DEAD);
   }
 
   /** One side takes a start at 10 s, the other at 30 s, and a success at the given second. */
@@ -151,7 +155,7 @@ final class JobStoreTest {
     stores.pass(30_000);
 
     assertThat(facts)
-        .extracting(it -> it.take("backup").lastSeenEpochMillis() - origin)
+        .extracting(it -> it.take("backup", null).lastSeenEpochMillis() - origin)
         .allSatisfy(millis -> assertThat(millis).isCloseTo(1_000 * since, within(100L)));
   }
 
@@ -166,8 +170,9 @@ final class JobStoreTest {
     nodes.get(2).isCutOff = false;
     stores.pass(30_000);
     for (JobStore store : facts) {
-      assertThat(store.take("backup").verdict()).isEqualTo(verdict);
-      assertThat(store.take("backup").lastSeenEpochMillis()).isCloseTo(sinceMillis, within(100L));
+      assertThat(store.take("backup", null).verdict()).isEqualTo(verdict);
+      assertThat(store.take("backup", null).lastSeenEpochMillis())
+          .isCloseTo(sinceMillis, within(100L));
     }
   }
 
@@ -195,6 +200,48 @@ final class JobStoreTest {
     start(facts.get(2), 0);
 
     assertAfterMerge(facts, Verdict.DEAD, first);
+  }
+
+  /** By the schedule of the cut-off node, a run has hung, or one was missed after a success. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldNotCallAJobDeadByAScheduleThatAnOperatorHasRelaxed(boolean succeedsFirst) {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.get(2).isCutOff = true;
+    long first = nodes.get(0).replicatedStore.epochMillis();
+    if (succeedsFirst) {
+      facts.get(0).save(timed(Verdict.ALIVE, first, first, 0), run(Step.SUCCESS));
+    } else {
+      start(facts.get(0), 0);
+    }
+    stores.pass(120_000);
+    long second = start(facts.get(2), 0);
+    nodes.get(2).isCutOff = false;
+    stores.pass(30_000);
+
+    var relaxed = new Schedule("", "", 600 * SECOND, 10 * SECOND, 600 * SECOND);
+    for (JobStore store : facts) {
+      assertThat(store.take("backup", null).verdict()).isEqualTo(Verdict.DEAD);
+      ClientRecord job = store.take("backup", relaxed);
+      assertThat(job.verdict()).isEqualTo(Verdict.ALIVE);
+      assertThat(job.lastSeenEpochMillis()).isCloseTo(succeedsFirst ? second : first, within(100L));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {-600_000, 600_000})
+  void shouldStillMeasureAStepOfTheClockAfterPuttingTheFirstStartBack(long stepMillis) {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.get(2).isCutOff = true;
+    long first = start(facts.get(0), 0);
+    stores.pass(6_000);
+    start(facts.get(2), 0);
+    stores.pass(6_000);
+    nodes.forEach(node -> node.aheadMillis = stepMillis);
+    stores.pass(10_000);
+
+    assertAfterMerge(facts, Verdict.ALIVE, first);
+    assertThat(facts.get(1).clockStepMillis("backup")).isCloseTo(stepMillis, within(100L));
   }
 
   @ParameterizedTest
@@ -289,7 +336,9 @@ final class JobStoreTest {
     nodes.get(1).isCutOff = false;
     stores.pass(30_000);
 
-    assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(Verdict.ALIVE);
+    assertThat(facts)
+        .extracting(it -> it.take("backup", null).verdict())
+        .containsOnly(Verdict.ALIVE);
   }
 
   @ParameterizedTest
@@ -305,7 +354,7 @@ final class JobStoreTest {
     nodes.get(1).isCutOff = false;
     stores.pass(30_000);
 
-    assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(end);
+    assertThat(facts).extracting(it -> it.take("backup", null).verdict()).containsOnly(end);
   }
 
   @ParameterizedTest
@@ -322,7 +371,7 @@ final class JobStoreTest {
     nodes.get(2).isCutOff = false;
     stores.pass(30_000);
 
-    assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(end);
+    assertThat(facts).extracting(it -> it.take("backup", null).verdict()).containsOnly(end);
   }
 
   /** Hazelcast has dropped a node that gossip still reaches. */
@@ -344,7 +393,7 @@ final class JobStoreTest {
     nodes.get(2).isOnBus = true;
     stores.pass(30_000);
 
-    assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(end);
+    assertThat(facts).extracting(it -> it.take("backup", null).verdict()).containsOnly(end);
   }
 
   @ParameterizedTest
@@ -372,7 +421,7 @@ final class JobStoreTest {
     stores.pass(30_000);
 
     assertThat(List.of(other, started))
-        .extracting(it -> it.take("backup").verdict())
+        .extracting(it -> it.take("backup", null).verdict())
         .containsOnly(end);
   }
 
@@ -394,7 +443,7 @@ final class JobStoreTest {
     stores.pass(30_000);
 
     assertThat(List.of(other, started))
-        .extracting(it -> it.take("backup").verdict())
+        .extracting(it -> it.take("backup", null).verdict())
         .containsOnly(Verdict.ALIVE);
   }
 
@@ -411,7 +460,9 @@ final class JobStoreTest {
             late.with(Verdict.ALIVE, null, late.lastSeenEpochMillis() + 2_000), run(Step.SUCCESS));
     stores.pass(1_000);
 
-    assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(Verdict.DEAD);
+    assertThat(facts)
+        .extracting(it -> it.take("backup", null).verdict())
+        .containsOnly(Verdict.DEAD);
   }
 
   @ParameterizedTest
@@ -431,7 +482,7 @@ final class JobStoreTest {
     stores.pass(120_000);
     nodes.forEach(node -> node.aheadMillis = -behindMillis);
     stores.pass(10_000);
-    ClientRecord job = facts.get(0).take("backup");
+    ClientRecord job = facts.get(0).take("backup", null);
     long ranMillis = job.lastSeenEpochMillis() + facts.get(0).clockStepMillis("backup");
     facts
         .get(0)
@@ -440,7 +491,7 @@ final class JobStoreTest {
     stores.pass(10_000);
 
     JobStore next = facts.get(1);
-    assertThat(next.take("backup").lastSeenEpochMillis() + next.clockStepMillis("backup"))
+    assertThat(next.take("backup", null).lastSeenEpochMillis() + next.clockStepMillis("backup"))
         .isCloseTo(job.lastSeenEpochMillis(), within(100L));
   }
 
@@ -451,7 +502,7 @@ final class JobStoreTest {
     facts.get(0).save(job(Verdict.SUSPECT), List.of());
     stores.pass(1_000);
 
-    assertThat(facts.get(1).take("backup").verdict()).isEqualTo(Verdict.SUSPECT);
+    assertThat(facts.get(1).take("backup", null).verdict()).isEqualTo(Verdict.SUSPECT);
     assertThat(facts.get(1).clockStepMillis("backup")).isZero();
   }
 }
