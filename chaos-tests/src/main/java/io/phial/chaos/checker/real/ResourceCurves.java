@@ -22,6 +22,12 @@ final class ResourceCurves {
   /** With fewer, a quarter of the run has no median. */
   private static final int SAMPLES_MIN = 12;
 
+  /**
+   * The serial collector frees all garbage only in every fourth full collection ({@code
+   * MarkSweepAlwaysCompactCount}). The others may leave 5 % of the old generation.
+   */
+  private static final int COLLECTIONS = 4;
+
   private static final double GROWTH_MAX = 0.1;
   private static final double MEBIBYTE = 1 << 20;
   private static final List<String> COLORS = List.of("#0b62a4", "#e69f00", "#999");
@@ -67,10 +73,14 @@ final class ResourceCurves {
   private static Map<Gauge, Double> measure(Member node, NodeProcesses nodes)
       throws IOException, InterruptedException {
     String pid = Long.toString(node.process().pid());
-    Tool.run(Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(), pid, "GC.run");
+    double heapBytes = Double.MAX_VALUE;
+    for (int i = 0; i < COLLECTIONS; i++) {
+      Tool.run(Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(), pid, "GC.run");
+      heapBytes = Math.min(heapBytes, sum(HEAP, nodes.get(node, "/metrics")));
+    }
     String status = Files.readString(Path.of("/proc", pid, "status"));
     Map<Gauge, Double> values = new EnumMap<>(Gauge.class);
-    values.put(Gauge.HEAP, sum(HEAP, nodes.get(node, "/metrics")) / MEBIBYTE);
+    values.put(Gauge.HEAP, heapBytes / MEBIBYTE);
     values.put(Gauge.RESIDENT, sum(Pattern.compile("VmRSS:\\s*(\\d+)"), status) / 1024);
     values.put(Gauge.THREADS, sum(Pattern.compile("Threads:\\s*(\\d+)"), status));
     try (Stream<Path> open = Files.list(Path.of("/proc", pid, "fd"));
