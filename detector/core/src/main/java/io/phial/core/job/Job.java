@@ -38,6 +38,9 @@ public final class Job {
    */
   private static final long USUAL_RUN_NANOS_MAX = HOUR;
 
+  /** Two nodes date the same instant a little differently. */
+  private static final long ROUNDING_MILLIS = 1_000;
+
   /** The longest time between two runs, or 0 without a schedule. */
   long intervalNanos;
 
@@ -248,8 +251,9 @@ public final class Job {
       isDead = job.hasFailed(successMillis, firstStartMillis, startedMillis);
     }
     LastVerdict last = record.last();
-    if (record.isOver()
-        && (isDead || last == null || last.atEpochMillis() - successMillis >= runMillisMax)) {
+    boolean hasHung =
+        last == null || last.atEpochMillis() - firstStartMillis >= runMillisMax - ROUNDING_MILLIS;
+    if (record.isOver() && (isDead || hasHung)) {
       return record;
     }
     ClientRecord running = record.runningSince(firstStartMillis);

@@ -19,8 +19,6 @@ import java.util.function.Predicate;
  * more that tells every owner to drop its clients. Thread-safe; no method blocks.
  */
 public final class PrefixPurge {
-  private static final String KIND = "cleared";
-
   /** The alerts get this long to see that the clients have left. */
   private static final long DROP_MILLIS = 5_000;
 
@@ -58,7 +56,7 @@ public final class PrefixPurge {
   }
 
   private boolean isFreshOrder(Row row) {
-    return row.text().kind().equals(KIND)
+    return row.text().kind().equals(JobStore.PURGE)
         && (replicatedStore.isOwn(row) || replicatedStore.millisBeforeStart(row) < 0)
         && replicatedStore.runningMillis() - row.bornMillis() < FRESH_MILLIS;
   }
@@ -116,7 +114,9 @@ public final class PrefixPurge {
           }
           List.of(JobStore.FAILURE, JobStore.RESULT, JobStore.UNALERTED)
               .forEach(kind -> removeAll(kind, prefix));
-          rows.add(replicatedStore.declare(new Row.Text(KIND, prefix, "", "{}", author.name())));
+          rows.add(
+              replicatedStore.declare(
+                  new Row.Text(JobStore.PURGE, prefix, "", "{}", author.name())));
           rows.add(
               AdminWriter.record(
                   replicatedStore, prefix, "forgets all of " + prefix, author.name()));

@@ -15,11 +15,13 @@ import io.phial.core.replication.Row;
 import io.phial.core.report.Report;
 import io.phial.core.report.Report.Run.Step;
 import io.phial.core.spec.Schedule;
+import io.phial.protocol.ClientIds;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -36,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>The fact {@code job} is its record. Only a report moves its clock to the present. So the
  *       latest run supersedes any verdict that another node has drawn from an earlier one, and "has
- *       not run yet" supersedes nothing. Its generation counts how often it was retired.
+ *       not run yet" supersedes nothing. Its generation counts how often it was retired. It also
+ *       lists the {@link OpenStarts}, because runs that overlap count from the first.
  *   <li>The fact {@code failure} lasts until a success reaches a node that knows of it, or that
  *       later finds it clearly older. So if the order of two runs is unknown, the failure wins.
  *   <li>The fact {@code result} is the last end of a run. A start supersedes the record, also at a
@@ -61,30 +64,24 @@ public final class JobStore {
   /** The kind of the last end of a job's run. */
   public static final String RESULT = "result";
 
+  /** The kind of the fact that an operator has purged a prefix. */
+  public static final String PURGE = "cleared";
+
   private static final List<String> KINDS = List.of(FAILURE, RESULT, JOB);
 
   /** The key of the clock of the last result that a record includes. */
   private static final String AFTER = "afterClock";
 
-  /** The key of the start of a run that had not ended when the present one started. */
-  private static final String OVERLAPPED = "overlappedMillis";
-
-  /** The key of the logical clock at which a record was saved without a report. */
+  /** The key of the logical clock at which a row was written, if its own clock is older. */
   private static final String WRITTEN = "writtenClock";
 
-  /** The key of a start that came before all those that the record's writer knew. */
-  private static final String FIRST = "firstStartMillis";
-
-  /** The key of the step of the wall clock between a record and a later row that has it. */
+  /** The key of the step of the wall clock between a record and the merged row that has it. */
   private static final String STEP = "stepMillis";
 
   private static final long REPEAT_MICROS = Report.AGE_NANOS_MAX / 1_000;
 
   /** A result cannot be refused, so it must stay small. */
   private static final int ENDED_RUNS_MAX = 8;
-
-  /** A job whose runs all hang must not fill the memory with their starts. */
-  private static final int STARTS_MAX = 16;
 
   /** Two records of the same report differ by rounding. */
   private static final long ROUNDING_MILLIS = 1_000;
@@ -113,9 +110,6 @@ public final class JobStore {
   /** When a run succeeded, by the logical clock and in this disk's running time. */
   private record Success(long clock, long runningMillis) {}
 
-  /** Likewise for a start, in one generation of its job. */
-  private record Start(long generation, long clock, long runningMillis) {}
-
   /**
    * The details of the fact {@code result}.
    *
@@ -139,8 +133,16 @@ public final class JobStore {
           json.getLong("clock", 0L), json.getLong("success", 0L), json.getLong("start", 0L), runs);
     }
 
+    Result afterStep(long millis) {
+      return new Result(
+          clock,
+          successMillis == 0 ? 0 : successMillis + millis,
+          startMillis == 0 ? 0 : startMillis + millis,
+          runs);
+    }
+
     /** Leaves out the runs whose reports nobody repeats any more. */
-    String encode() {
+    JsonObject toJson() {
       JsonObject ends = JsonObject.of();
       runs.entrySet().stream()
           .filter(run -> run.getKey() != 0 && clock - run.getValue() < REPEAT_MICROS)
@@ -148,8 +150,7 @@ public final class JobStore {
           .limit(ENDED_RUNS_MAX)
           .forEach(run -> ends.put(run.getKey().toString(), run.getValue()));
       return JsonObject.of(
-              "clock", clock, "success", successMillis, "start", startMillis, "runs", ends)
-          .encode();
+          "clock", clock, "success", successMillis, "start", startMillis, "runs", ends);
     }
   }
 
@@ -162,8 +163,8 @@ public final class JobStore {
   /** The last success that this process has saved of each job that is not retired. */
   private final Map<String, Success> successes = new ConcurrentHashMap<>();
 
-  /** The first and the latest starts that this process has saved of each running job. */
-  private final Map<String, List<Start>> starts = new ConcurrentHashMap<>();
+  /** The last row of each running job, whose starts must outlast it. */
+  private final Map<String, Row> running = new ConcurrentHashMap<>();
 
   /** The clock of the last result that the owner has, of each job that is not retired. */
   private final Map<String, Long> resultClocks = new ConcurrentHashMap<>();
@@ -182,15 +183,14 @@ public final class JobStore {
     this.retentionMillis = retentionNanos / MILLI;
     replicatedStore.listen(
         rows -> {
-          List<String> ids =
-              rows.stream()
-                  .filter(JobStore::isAboutJob)
-                  .filter(row -> !replicatedStore.isOwn(row))
-                  .map(row -> row.text().subject())
-                  .distinct()
-                  .toList();
+          Set<String> ids = new LinkedHashSet<>();
+          for (Row row : rows) {
+            boolean hasChanged = row.text().kind().equals(JOB) && mergeStarts(row);
+            if (hasChanged || (isAboutJob(row) && !replicatedStore.isOwn(row))) {
+              ids.add(row.text().subject());
+            }
+          }
           ids.forEach(this::endEarlierFailure);
-          ids.forEach(this::keepFirstStart);
           rows.stream()
               .filter(row -> row.isRemoval() && row.text().kind().equals(JOB))
               .map(row -> row.text().subject())
@@ -198,13 +198,12 @@ public final class JobStore {
               .forEach(
                   id -> {
                     successes.remove(id);
-                    starts.remove(id);
                     resultClocks.remove(id);
                   });
           if (!ids.isEmpty()) {
             ids.stream().filter(known::containsKey).forEach(outdated::add);
             ids.forEach(known::remove);
-            onChange.accept(ids);
+            onChange.accept(List.copyOf(ids));
           }
         });
   }
@@ -254,16 +253,7 @@ public final class JobStore {
     }
     ClientRecord record = decode(job);
     if (record != null && !job.isRemoval()) {
-      Result result = Result.of(replicatedStore.present(RESULT, id));
-      long afterClock = detail(job, AFTER, 0);
-      resultClocks.put(id, Math.max(afterClock, result.clock));
-      long firstMillis = detail(job, FIRST, 0);
-      if (result.clock > afterClock && result.successMillis != 0) {
-        long[] others = {result.startMillis, detail(job, OVERLAPPED, 0), firstMillis};
-        record = Job.afterSuccess(record, expected, result.successMillis, others);
-      } else if (firstMillis != 0) {
-        record = Job.afterEarlierStart(record, expected, firstMillis);
-      }
+      record = corrected(record, job, expected);
     }
     ClientRecord failed = failure == null ? null : decode(failure);
     if (record != null && failed != null && !record.isOver()) {
@@ -276,6 +266,46 @@ public final class JobStore {
       known.put(id, Known.of(record));
     }
     return record;
+  }
+
+  /** Corrects a record by the last result and by the starts that its writer did not know. */
+  private ClientRecord corrected(ClientRecord record, Row job, @Nullable Schedule expected) {
+    String id = record.spec().id();
+    Row end = replicatedStore.present(RESULT, id);
+    Result result = Result.of(end).afterStep(stepMillis(end) - stepMillis(job));
+    long afterClock = detail(job, AFTER, 0);
+    resultClocks.put(id, Math.max(afterClock, result.clock));
+    if (record.startedEpochMillis() == 0) {
+      return record;
+    }
+    long firstMillis = startsOf(job).firstMillis(record.startedEpochMillis());
+    // A DEAD for a missed run is wrong if another node took that run's start in time.
+    boolean isInDoubt =
+        record.isOver() && result.clock == afterClock && detail(job, STEP, -1) != -1;
+    if (result.successMillis != 0 && (result.clock > afterClock || isInDoubt)) {
+      long[] others = {result.startMillis, Math.max(firstMillis, result.successMillis)};
+      return Job.afterSuccess(record, expected, result.successMillis, others);
+    }
+    boolean isLate = record.lastSeenEpochMillis() - firstMillis >= ROUNDING_MILLIS;
+    return isLate && OpenStarts.areIn(job) && !record.isOver()
+        ? Job.afterEarlierStart(record, expected, firstMillis)
+        : record;
+  }
+
+  /** Returns the starts in a job's row that neither a result nor a purge has ended. */
+  private OpenStarts startsOf(Row job) {
+    String id = job.text().subject();
+    long endClock =
+        Math.max(detail(job, AFTER, 0), Result.of(replicatedStore.present(RESULT, id)).clock);
+    // A purge leaves no removal, so the job's next life has the same generation.
+    for (Row purge : replicatedStore.facts(PURGE)) {
+      if (ClientIds.hasPrefix(id, purge.text().subject())) {
+        endClock = Math.max(endClock, purge.clock());
+      }
+    }
+    var starts = new OpenStarts(endClock);
+    starts.addAll(job, 0);
+    return starts;
   }
 
   /** Returns the nanoseconds since each of a job's latest runs ended, by incarnation. */
@@ -299,13 +329,16 @@ public final class JobStore {
    * running time lacks the time in which no node ran.
    */
   public long clockStepMillis(String id) {
-    Row job = replicatedStore.present(JOB, id);
-    if (job == null) {
+    return stepMillis(replicatedStore.present(JOB, id));
+  }
+
+  private long stepMillis(@Nullable Row row) {
+    if (row == null) {
       return 0;
     }
-    long ageMillisMin = replicatedStore.runningMillis() - job.bornMillis();
-    long ageMillisMax = (replicatedStore.clock() - detail(job, WRITTEN, job.clock())) / 1_000;
-    long ageMillis = replicatedStore.epochMillis() - writtenMillis(job);
+    long ageMillisMin = replicatedStore.runningMillis() - row.bornMillis();
+    long ageMillisMax = (replicatedStore.clock() - detail(row, WRITTEN, row.clock())) / 1_000;
+    long ageMillis = replicatedStore.epochMillis() - writtenMillis(row);
     long stepMillis = ageMillis - Math.max(ageMillisMin, Math.min(ageMillis, ageMillisMax));
     return Math.abs(stepMillis) > MajorityWallClock.APART_MILLIS_MAX ? stepMillis : 0;
   }
@@ -364,11 +397,19 @@ public final class JobStore {
     JsonObject json =
         JsonObject.of(
             "record", ClientRecordCodec.encode(record), AFTER, resultClocks.getOrDefault(id, 0L));
-    if (before != null && end == null && record.startedEpochMillis() != 0) {
-      ClientRecord previous = reports.isEmpty() ? null : decode(before);
-      json.put(
-          OVERLAPPED,
-          previous == null ? detail(before, OVERLAPPED, 0) : previous.startedEpochMillis());
+    if (record.startedEpochMillis() != 0 && !isRetired) {
+      var starts = new OpenStarts(resultClocks.getOrDefault(id, 0L));
+      if (before != null && isListed && end == null && OpenStarts.areIn(before)) {
+        long leadMillis = record.startedEpochMillis() - startedMillis(before);
+        starts.addAll(before, reports.isEmpty() ? 0 : boundedLead(leadMillis, before, clock));
+      }
+      if (!reports.isEmpty()) {
+        // An end among these reports has the same clock, and came first. A run counts from the
+        // arrival of its start here.
+        starts.add(
+            clock + 1, Math.min(0, record.startedEpochMillis() - replicatedStore.epochMillis()));
+      }
+      starts.writeTo(json);
     }
     // Without a report, the row's clock does not tell when it was written.
     String details =
@@ -398,15 +439,6 @@ public final class JobStore {
     long generation = before == null ? 0 : before.generation() + (isListed ? 0 : 1);
     String state = isRetired ? Row.REMOVED : record.verdict().name();
     rows.add(replicatedStore.write(new Row.Text(JOB, id, state, details), generation, clock));
-    if (end != null) {
-      starts.remove(id);
-    }
-    if (!reports.isEmpty() && record.startedEpochMillis() != 0 && !isRetired) {
-      starts.merge(
-          id,
-          List.of(new Start(generation, clock, replicatedStore.runningMillis())),
-          JobStore::joined);
-    }
     if (!reports.isEmpty() && !isRetired) {
       // This comes last, because it makes a repeat of the run void.
       rows.addAll(writeResult(record, reports, end, clock));
@@ -439,15 +471,18 @@ public final class JobStore {
       long successMillis = end.step() == Step.SUCCESS ? readMillis : 0;
       next = new Result(clock, successMillis, startMillis, runs);
     } else if (last.successMillis != 0 && last.startMillis == 0) {
-      next = new Result(last.clock, last.successMillis, startMillis, last.runs);
+      long successMillis = last.successMillis + stepMillis(before);
+      next = new Result(last.clock, successMillis, startMillis, last.runs);
     } else {
       return List.of();
     }
     long generation = before == null ? 0 : before.generation() + (before.isRemoval() ? 1 : 0);
     // A start must not supersede a later result that this node has missed.
     long rowClock = next.clock + (end == null ? 1 : 0);
+    JsonObject json =
+        end == null ? next.toJson().put(WRITTEN, replicatedStore.clock()) : next.toJson();
     return List.of(
-        replicatedStore.write(new Row.Text(RESULT, id, "", next.encode()), generation, rowClock));
+        replicatedStore.write(new Row.Text(RESULT, id, "", json.encode()), generation, rowClock));
   }
 
   /**
@@ -495,72 +530,60 @@ public final class JobStore {
     }
   }
 
-  private static List<Start> joined(List<Start> earlier, List<Start> later) {
-    List<Start> all = new ArrayList<>(earlier);
-    all.addAll(later);
-    if (all.size() > STARTS_MAX) {
-      all.remove(1);
-    }
-    return all;
-  }
-
   /**
-   * Notes a start beside a record that was written for a later one. Its writer may have missed that
-   * start, or the success before it. Runs that overlap count from the first start, or a hang would
-   * be reported late. The owner corrects the record when it takes it.
+   * Adds the starts of a row that has come, and of the one before it, to the row that counts. Its
+   * writer may have missed them, and would then report a hang late. Returns whether any was new.
+   * The owner corrects the record when it takes it.
    */
-  private void keepFirstStart(String id) {
+  private boolean mergeStarts(Row arrived) {
+    String id = arrived.text().subject();
     Row job = replicatedStore.present(JOB, id);
-    ClientRecord record = job == null || !starts.containsKey(id) ? null : decode(job);
-    if (job == null || record == null) {
-      return;
+    if (job == null || !OpenStarts.areIn(job)) {
+      running.remove(id);
+      return false;
     }
-    Result result = Result.of(replicatedStore.present(RESULT, id));
-    long afterClock = detail(job, AFTER, 0);
-    Start first = firstStart(id, job.generation(), Math.max(afterClock, result.clock));
-    if (first == null
-        || record.startedEpochMillis() == 0
-        || job.clock() - first.clock < 1_000 * ROUNDING_MILLIS) {
-      return;
+    Row previous = Objects.requireNonNullElse(running.put(id, job), job);
+    if (previous.equals(job) && arrived.equals(job)) {
+      return false;
     }
-    // Both are by the record's wall clock, and both can be too early: the logical clock may have
-    // jumped, and a row's age lacks the time in which its writer was down.
-    long firstMillis =
-        Math.max(
-            record.startedEpochMillis() - (job.clock() - first.clock) / 1_000,
-            writtenMillis(job) - (job.bornMillis() - first.runningMillis));
-    JsonObject details = new JsonObject(job.text().details());
-    if (result.clock > afterClock && result.successMillis != 0) {
-      firstMillis = Math.max(firstMillis, result.successMillis);
-      long knownMillis = detail(job, OVERLAPPED, 0);
-      if (knownMillis >= result.successMillis && knownMillis - firstMillis < ROUNDING_MILLIS) {
-        return;
+    OpenStarts starts = startsOf(job);
+    boolean isNews = false;
+    for (Row other : List.of(previous, arrived)) {
+      if (other.generation() == job.generation() && !other.equals(job)) {
+        isNews |= starts.addAll(other, leadMillis(other, job));
       }
-      details.put(OVERLAPPED, firstMillis);
-    } else if (record.isOver()
-        || detail(job, FIRST, record.lastSeenEpochMillis()) - firstMillis < ROUNDING_MILLIS) {
-      return;
-    } else {
-      details.put(FIRST, firstMillis);
     }
-    details.put(STEP, clockStepMillis(id)).put(WRITTEN, replicatedStore.clock());
-    var text = new Row.Text(JOB, id, record.verdict().name(), details.encode());
+    JsonObject details = isNews ? RowJsonParser.read(job, json -> json) : null;
+    if (details == null) {
+      return false;
+    }
+    starts.writeTo(details.put(STEP, clockStepMillis(id)).put(WRITTEN, replicatedStore.clock()));
+    var text = new Row.Text(JOB, id, job.text().state(), details.encode());
     replicatedStore.write(text, job.generation(), job.clock() + 1);
+    return true;
   }
 
-  /** Forgets the starts that a result has ended, and returns the first of the others, or null. */
-  private @Nullable Start firstStart(String id, long generation, long resultClock) {
-    List<Start> open =
-        starts.computeIfPresent(
-            id,
-            (key, all) -> {
-              var rest =
-                  all.stream()
-                      .filter(it -> it.generation == generation && it.clock > resultClock)
-                      .toList();
-              return rest.isEmpty() ? null : rest;
-            });
-    return open == null ? null : open.get(0);
+  /** Returns by how much the latest start in a superseded row came before that in another. */
+  private long leadMillis(Row earlier, Row later) {
+    long millis = startedMillis(earlier);
+    if (replicatedStore.isOwn(earlier)) {
+      // Its age is exact, even if a jump of the logical clock hides a step of the wall clock.
+      long ageMillis = replicatedStore.runningMillis() - earlier.bornMillis();
+      millis +=
+          replicatedStore.epochMillis() - ageMillis - writtenMillis(earlier) - stepMillis(earlier);
+    }
+    return boundedLead(startedMillis(later) - millis, earlier, later.clock());
+  }
+
+  /** The logical clock may jump, but it never shows less time than has passed. */
+  private static long boundedLead(long millis, Row earlier, long laterClock) {
+    return Math.min(millis, Math.round((laterClock - earlier.clock()) / 1e3));
+  }
+
+  /** Returns when the latest start in a job's row was, by the present wall clock. */
+  private long startedMillis(Row job) {
+    ClientRecord record = decode(job);
+    return record == null ? 0 : record.startedEpochMillis() + stepMillis(job);
   }
 
   private long clockOfReport(ClientRecord record) {

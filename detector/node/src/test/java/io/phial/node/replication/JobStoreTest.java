@@ -89,7 +89,8 @@ final class JobStoreTest {
     "DEAD, 30, -20, 20, ALIVE, 20,", // or that seemed to hang
     "DEAD, -30, 115, 115, DEAD, 115,", // the next run was missed too
     "ALIVE, -20, -20, 115, DEAD, 115,",
-    "DEAD, 55, 60, 60, DEAD, 60,", // or may have hung
+    "DEAD, 55, 60, 60, ALIVE, 60,", // the missed run is the only reason for that DEAD
+    "DEAD, 75, 20, 20, DEAD, 20,", // the run that it knew of has hung
     "DEAD, -30, 60, 60, DEAD, 60, 0",
     "ALIVE, -30, 60, 60, DEAD, 5, 0",
     "DEAD, -30, 20, 20, ALIVE, 5, 0", // or may yet hang
@@ -189,6 +190,174 @@ final class JobStoreTest {
     stores.node("n3").start();
 
     assertAfterMerge(facts.subList(0, 2), Verdict.ALIVE, first);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1000, 0", "60000, 0", "60000, 600000"})
+  void shouldKeepTheFirstStartThroughARestartOfItsNode(long downMillis, long aheadMillis) {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.get(2).isCutOff = true;
+    long first = start(facts.get(2), 0);
+    stores.pass(10_000);
+    start(facts.get(2), first);
+    stores.pass(10_000);
+    start(facts.get(0), 0);
+    nodes.get(2).kill();
+    stores.pass(downMillis);
+    JobStore returned = restart("n3", aheadMillis);
+
+    assertAfterMerge(List.of(facts.get(0), facts.get(1), returned), Verdict.ALIVE, first);
+  }
+
+  @Test
+  void shouldKeepTheFirstStartIfItsNodeNeverReturns() {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.get(2).isCutOff = true;
+    long first = start(facts.get(0), 0);
+    stores.pass(10_000);
+    stores.destroy("n1");
+    long second = nodes.get(1).replicatedStore.epochMillis();
+    facts.get(2).save(timed(Verdict.ALIVE, second, second, second), run(Step.START));
+
+    assertAfterMerge(facts.subList(1, 3), Verdict.ALIVE, first);
+  }
+
+  @Test
+  void shouldNotCountFromAnEndedStartThatAReturningDiskStillHas() {
+    List<JobStore> facts = threeNodesWithAJob();
+    start(facts.get(2), 0);
+    stores.pass(3_000);
+    nodes.get(2).kill();
+    facts.get(0).take("backup", null);
+    long success = nodes.get(0).replicatedStore.epochMillis();
+    facts.get(0).save(timed(Verdict.ALIVE, success, success, 0), run(Step.SUCCESS));
+    stores.pass(60_000);
+    long next = start(facts.get(0), 0);
+    JobStore returned = restart("n3", 0);
+
+    assertAfterMerge(List.of(facts.get(0), facts.get(1), returned), Verdict.ALIVE, next);
+  }
+
+  private JobStore restart(String id, long aheadMillis) {
+    var node = stores.node(id, aheadMillis);
+    var store = new JobStore(node.replicatedStore, 60 * SECOND, ids -> {});
+    node.start();
+    stores.pass(3_000);
+    return store;
+  }
+
+  @Test
+  void shouldNotMoveAStartBecauseTheClocksSteppedBetweenTwoRestarts() {
+    List<JobStore> facts = threeNodesWithAJob();
+    long first = start(facts.get(0), 0) + 600_000;
+    stores.pass(3_000);
+    var node = stores.node("n3");
+    var owner = new JobStore(node.replicatedStore, 60 * SECOND, ids -> {});
+    node.start();
+    List.of(nodes.get(0), nodes.get(1), node).forEach(it -> it.aheadMillis = 600_000);
+    stores.pass(10_000);
+    owner.take("backup", null);
+    owner.save(timed(Verdict.ALIVE, first, first, first), List.of());
+    restart("n2", 600_000);
+    start(owner, first);
+
+    assertAfterMerge(List.of(facts.get(0)), Verdict.ALIVE, first);
+  }
+
+  @Test
+  void shouldNotCountFromAStartOfAJobThatWasPurged() {
+    List<JobStore> facts = threeNodesWithAJob();
+    start(facts.get(0), 0);
+    stores.pass(3_000);
+    nodes.get(2).isCutOff = true;
+    ReplicatedStore store = nodes.get(0).replicatedStore;
+    facts.get(0).remove("backup");
+    store.declare(new Row.Text(JobStore.PURGE, "backup", "", "{}"));
+    stores.pass(5_000);
+    store.dropRemovals();
+    stores.pass(60_000);
+    long next = start(facts.get(0), 0);
+
+    assertAfterMerge(facts, Verdict.ALIVE, next);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"600000, false", "600000, true", "-600000, false", "-600000, true"})
+  void shouldCompareAMissedSuccessWithAStartAcrossAStep(long stepMillis, boolean startsBetween) {
+    List<JobStore> facts = threeNodesWithAJob();
+    long old = start(facts.get(0), 0) + stepMillis;
+    stores.pass(3_000);
+    nodes.get(2).isCutOff = true;
+    long success = nodes.get(2).replicatedStore.epochMillis();
+    facts.get(2).save(timed(Verdict.ALIVE, success, success, 0), run(Step.SUCCESS));
+    stores.pass(10_000);
+    if (startsBetween) {
+      start(facts.get(2), 0);
+    }
+    nodes.forEach(node -> node.aheadMillis = stepMillis);
+    stores.pass(10_000);
+    long next = start(facts.get(0), old);
+
+    assertAfterMerge(facts, Verdict.ALIVE, startsBetween ? next - 10_000 : next);
+  }
+
+  @Test
+  void shouldNotDateAStartLateBecauseItsNodeWasDownBeforeTheMerge() {
+    List<JobStore> facts = threeNodesWithAJob();
+    long old = start(facts.get(2), 0);
+    stores.pass(3_000);
+    nodes.get(2).isCutOff = true;
+    long success = nodes.get(0).replicatedStore.epochMillis();
+    facts.get(0).save(timed(Verdict.ALIVE, success, success, 0), run(Step.SUCCESS));
+    stores.pass(5_000);
+    long first = start(facts.get(2), old);
+    stores.pass(20_000);
+    start(facts.get(0), 0);
+    stores.pass(5_000);
+    start(facts.get(2), old);
+    stores.pass(3_000);
+    nodes.get(2).kill();
+    stores.pass(40_000);
+    restart("n3", 0);
+
+    assertAfterMerge(facts.subList(0, 2), Verdict.ALIVE, first);
+  }
+
+  @Test
+  void shouldNotDateAStartLateThatANodeFetchedAfterItsWriterWasDown() {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.get(1).isCutOff = true;
+    nodes.get(2).isCutOff = true;
+    stores.pass(3_000);
+    long first = start(facts.get(1), 0);
+    stores.pass(4_000);
+    nodes.get(1).kill();
+    stores.pass(7_000);
+    start(facts.get(2), 0);
+    stores.pass(10_000);
+    restart("n2", 0);
+    stores.destroy("n2");
+
+    assertAfterMerge(List.of(facts.get(0), facts.get(2)), Verdict.ALIVE, first);
+  }
+
+  /** The job is due 100 s after its success, and DEAD 10 s later. */
+  @ParameterizedTest
+  @CsvSource({"100, ALIVE, 100", "112, DEAD, 120"})
+  void shouldEndADeadForAMissedRunThatTheOtherSideSawStartInTime(
+      long firstSecond, Verdict verdict, long sinceSecond) {
+    List<JobStore> facts = threeNodesWithAJob();
+    long success = nodes.get(0).replicatedStore.epochMillis();
+    facts.get(0).save(timed(Verdict.ALIVE, success, success, 0), run(Step.SUCCESS));
+    stores.pass(3_000);
+    nodes.get(2).isCutOff = true;
+    stores.pass(1_000 * (firstSecond - 3));
+    start(facts.get(2), 0);
+    stores.pass(1_000 * (120 - firstSecond));
+    long second = success + 120_000;
+    facts.get(0).save(timed(Verdict.DEAD, success + 110_000, second, second), run(Step.START));
+
+    assertAfterMerge(facts, verdict, success + 1_000 * sinceSecond);
   }
 
   @Test
