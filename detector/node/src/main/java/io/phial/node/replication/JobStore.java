@@ -163,8 +163,8 @@ public final class JobStore {
   /** The last success that this process has saved of each job that is not retired. */
   private final Map<String, Success> successes = new ConcurrentHashMap<>();
 
-  /** The last row of each running job, whose starts must outlast it. */
-  private final Map<String, Row> running = new ConcurrentHashMap<>();
+  /** The last row of each job that is not retired. The row that supersedes it may know less. */
+  private final Map<String, Row> lastRows = new ConcurrentHashMap<>();
 
   /** The clock of the last result that the owner has, of each job that is not retired. */
   private final Map<String, Long> resultClocks = new ConcurrentHashMap<>();
@@ -185,7 +185,7 @@ public final class JobStore {
         rows -> {
           Set<String> ids = new LinkedHashSet<>();
           for (Row row : rows) {
-            boolean hasChanged = row.text().kind().equals(JOB) && mergeStarts(row);
+            boolean hasChanged = row.text().kind().equals(JOB) && reconcile(row);
             if (hasChanged || (isAboutJob(row) && !replicatedStore.isOwn(row))) {
               ids.add(row.text().subject());
             }
@@ -400,7 +400,7 @@ public final class JobStore {
     if (record.startedEpochMillis() != 0 && !isRetired) {
       var starts = new OpenStarts(resultClocks.getOrDefault(id, 0L));
       if (before != null && isListed && end == null && OpenStarts.areIn(before)) {
-        long leadMillis = record.startedEpochMillis() - startedMillis(before);
+        long leadMillis = record.startedEpochMillis() - reportMillis(before);
         starts.addAll(before, reports.isEmpty() ? 0 : boundedLead(leadMillis, before, clock));
       }
       if (!reports.isEmpty()) {
@@ -530,26 +530,62 @@ public final class JobStore {
     }
   }
 
-  /**
-   * Adds the starts of a row that has come, and of the one before it, to the row that counts. Its
-   * writer may have missed them, and would then report a hang late. Returns whether any was new.
-   * The owner corrects the record when it takes it.
-   */
-  private boolean mergeStarts(Row arrived) {
+  /** Corrects a job's row after one has come. Returns whether it has written another. */
+  private boolean reconcile(Row arrived) {
     String id = arrived.text().subject();
     Row job = replicatedStore.present(JOB, id);
-    if (job == null || !OpenStarts.areIn(job)) {
-      running.remove(id);
+    if (job == null) {
+      lastRows.remove(id);
       return false;
     }
-    Row previous = Objects.requireNonNullElse(running.put(id, job), job);
+    Row previous = Objects.requireNonNullElse(lastRows.put(id, job), job);
     if (previous.equals(job) && arrived.equals(job)) {
       return false;
+    } else if (!replicatedStore.isOwn(arrived) && isMisdated(job, previous)) {
+      JsonObject details = RowJsonParser.read(previous, json -> json);
+      if (details != null) {
+        lastRows.put(id, supersede(job, previous.text().state(), details));
+        return true;
+      }
     }
+    return OpenStarts.areIn(job) && mergeStarts(job, List.of(previous, arrived));
+  }
+
+  /**
+   * Returns whether a row has the same reports as the one before it, but makes them older than this
+   * node has seen them grow. Its writer has then started alone with its clock ahead, and has taken
+   * that lead for downtime. Its verdict is void, and the owner must judge the earlier row again.
+   */
+  private boolean isMisdated(Row job, Row previous) {
+    if (job.generation() != previous.generation()
+        || job.clock() - previous.clock() > 1_000 * ROUNDING_MILLIS
+        || detail(job, AFTER, 0) != detail(previous, AFTER, 0)
+        || (detail(job, AFTER, 0) == 0 && !OpenStarts.areIn(job))
+        || !OpenStarts.areSame(job, previous)) {
+      return false;
+    }
+    long ageMillis = replicatedStore.epochMillis() - writtenMillis(previous);
+    long watchedMillis = replicatedStore.runningMillis() - previous.bornMillis();
+    return Math.abs(ageMillis - watchedMillis) <= MajorityWallClock.APART_MILLIS_MAX
+        && reportMillis(previous) - reportMillis(job) > MajorityWallClock.APART_MILLIS_MAX;
+  }
+
+  private Row supersede(Row job, String state, JsonObject details) {
+    String json = details.put(WRITTEN, replicatedStore.clock()).encode();
+    var text = new Row.Text(JOB, job.text().subject(), state, json);
+    return replicatedStore.write(text, job.generation(), job.clock() + 1);
+  }
+
+  /**
+   * Adds the starts of other rows to the row that counts. Its writer may have missed them, and
+   * would then report a hang late. Returns whether any was new. The owner corrects the record when
+   * it takes it.
+   */
+  private boolean mergeStarts(Row job, List<Row> others) {
     OpenStarts starts = startsOf(job);
     boolean isNews = false;
-    for (Row other : List.of(previous, arrived)) {
-      if (other.generation() == job.generation() && !other.equals(job)) {
+    for (Row other : others) {
+      if (other.generation() == job.generation() && !other.equals(job) && OpenStarts.areIn(other)) {
         isNews |= starts.addAll(other, leadMillis(other, job));
       }
     }
@@ -557,22 +593,21 @@ public final class JobStore {
     if (details == null) {
       return false;
     }
-    starts.writeTo(details.put(STEP, clockStepMillis(id)).put(WRITTEN, replicatedStore.clock()));
-    var text = new Row.Text(JOB, id, job.text().state(), details.encode());
-    replicatedStore.write(text, job.generation(), job.clock() + 1);
+    starts.writeTo(details.put(STEP, stepMillis(job)));
+    supersede(job, job.text().state(), details);
     return true;
   }
 
   /** Returns by how much the latest start in a superseded row came before that in another. */
   private long leadMillis(Row earlier, Row later) {
-    long millis = startedMillis(earlier);
+    long millis = reportMillis(earlier);
     if (replicatedStore.isOwn(earlier)) {
       // Its age is exact, even if a jump of the logical clock hides a step of the wall clock.
       long ageMillis = replicatedStore.runningMillis() - earlier.bornMillis();
       millis +=
           replicatedStore.epochMillis() - ageMillis - writtenMillis(earlier) - stepMillis(earlier);
     }
-    return boundedLead(startedMillis(later) - millis, earlier, later.clock());
+    return boundedLead(reportMillis(later) - millis, earlier, later.clock());
   }
 
   /** The logical clock may jump, but it never shows less time than has passed. */
@@ -580,10 +615,14 @@ public final class JobStore {
     return Math.min(millis, Math.round((laterClock - earlier.clock()) / 1e3));
   }
 
-  /** Returns when the latest start in a job's row was, by the present wall clock. */
-  private long startedMillis(Row job) {
+  /** Returns when the latest report in a job's row was, by the present wall clock. */
+  private long reportMillis(Row job) {
     ClientRecord record = decode(job);
-    return record == null ? 0 : record.startedEpochMillis() + stepMillis(job);
+    if (record == null) {
+      return 0;
+    }
+    long startedMillis = record.startedEpochMillis();
+    return (startedMillis == 0 ? record.lastSeenEpochMillis() : startedMillis) + stepMillis(job);
   }
 
   private long clockOfReport(ClientRecord record) {

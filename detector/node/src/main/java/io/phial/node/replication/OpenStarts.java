@@ -35,14 +35,21 @@ final class OpenStarts {
     return job.text().details().contains('"' + KEY + "\":");
   }
 
+  /** Returns whether two rows list the same starts, or none. */
+  static boolean areSame(Row job, Row other) {
+    return listedIn(job).equals(listedIn(other));
+  }
+
   /** Adds the starts of a row whose latest one has this lead. Returns whether any was new. */
   boolean addAll(Row job, long leadMillis) {
     Set<Long> before = Set.copyOf(leads.keySet());
-    Map<Long, Long> listed = areIn(job) ? RowJsonParser.read(job, OpenStarts::read) : null;
-    if (listed != null) {
-      listed.forEach((clock, millis) -> add(clock, millis + leadMillis));
-    }
+    listedIn(job).forEach((clock, millis) -> add(clock, millis + leadMillis));
     return !leads.keySet().equals(before);
+  }
+
+  private static Map<Long, Long> listedIn(Row job) {
+    Map<Long, Long> listed = areIn(job) ? RowJsonParser.read(job, OpenStarts::read) : null;
+    return listed == null ? Map.of() : listed;
   }
 
   private static Map<Long, Long> read(JsonObject details) {

@@ -39,6 +39,7 @@ public interface Peers {
    * @param isComplete true if it covers all streams, because the digests differ
    * @param expired if it is complete, the sequence ranges that no longer have their removals
    * @param isSaving whether the node's disk takes what it gets
+   * @param isStarted false while its {@code clock} may lack the time for which it was down
    */
   record Inventory(
       long clock,
@@ -48,6 +49,7 @@ public interface Peers {
       boolean isComplete,
       List<SequenceRange> expired,
       boolean isSaving,
+      boolean isStarted,
       boolean isStaying) {
     /** Rejects missing values. */
     public Inventory {

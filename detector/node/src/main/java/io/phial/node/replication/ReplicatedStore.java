@@ -10,6 +10,7 @@ import io.phial.core.replication.ReplicationLane;
 import io.phial.core.replication.Row;
 import io.phial.core.replication.RowBatch;
 import io.phial.core.replication.SequenceRange;
+import io.phial.core.replication.SequenceRangeSet;
 import io.phial.node.eventloop.Loop;
 import io.phial.node.replication.Peers.Inventory;
 import io.phial.node.replication.Peers.InventoryRequest;
@@ -123,6 +124,13 @@ public final class ReplicatedStore {
 
   private volatile int unsentRows;
   private volatile @Nullable Long startNanos;
+
+  /**
+   * Whether this node continues the logical clock of a running one, even if that is behind the time
+   * of day. A jump would hide a step of the wall clocks from the rows that are not merged yet.
+   */
+  private volatile boolean keepsClock;
+
   private volatile boolean isStaying = true;
   private volatile long loadedMillis;
   private volatile long droppedSinceMillis;
@@ -183,7 +191,20 @@ public final class ReplicatedStore {
    * takes at most {@value Peers#TIMEOUT_MILLIS} ms, and never fails.
    */
   public Future<?> compareWallClocks() {
-    return loop.call(antiEntropy::compareWallClocks).otherwiseEmpty();
+    return loop.call(antiEntropy::compareWallClocks)
+        .map(
+            answers ->
+                keepsClock =
+                    answers.values().stream().anyMatch(Inventory::isStarted) && !isMerged(answers))
+        .otherwiseEmpty();
+  }
+
+  /** Returns whether all other quorum members have answered, and have the rows of this disk. */
+  private boolean isMerged(Map<String, Inventory> answers) {
+    return nodes.ids().stream().allMatch(id -> id.equals(options.node) || answers.containsKey(id))
+        && answers.values().stream()
+            .filter(Inventory::isComplete)
+            .allMatch(it -> SequenceRangeSet.of(it.held()).lacking(replica.held()).isEmpty());
   }
 
   /**
@@ -194,7 +215,9 @@ public final class ReplicatedStore {
   public void start(String previousId) {
     // The logical clock never goes back. So a wall clock that is ahead must not set it: a node that
     // missed that jump would date its later reports before the earlier ones of all others.
-    replica.startClock(Math.min(loop.epochMillis(), epochMillis()), loop.nowNanos());
+    if (!keepsClock) {
+      replica.startClock(Math.min(loop.epochMillis(), epochMillis()), loop.nowNanos());
+    }
     startNanos = loop.nowNanos();
     refillTicks = PartitionRecovery.TICKS_MAX;
     loop.later(
@@ -513,7 +536,7 @@ public final class ReplicatedStore {
 
   /** Says which rows this node has. */
   public Inventory onQuestion(InventoryRequest question) {
-    return antiEntropy.onQuestion(question, writer.isSaving());
+    return antiEntropy.onQuestion(question, writer.isSaving(), startNanos != null);
   }
 
   /**

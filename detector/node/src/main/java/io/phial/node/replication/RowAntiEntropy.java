@@ -215,9 +215,15 @@ final class RowAntiEntropy {
             });
   }
 
-  /** Asks each node in reach once, and fetches nothing. */
-  Future<?> compareWallClocks() {
-    return Future.join(network.ids().stream().map(id -> ask(id, question())).toList());
+  /** Asks each node in reach once, and fetches nothing. Returns the answers, and never fails. */
+  Future<Map<String, Inventory>> compareWallClocks() {
+    Map<String, Inventory> answers = new TreeMap<>();
+    return Future.join(
+            network.ids().stream()
+                .map(id -> ask(id, question()).andThen(ifOk(it -> answers.put(id, it))))
+                .toList())
+        .otherwiseEmpty()
+        .map(answers);
   }
 
   private Future<Inventory> ask(String id, InventoryRequest question) {
@@ -395,7 +401,7 @@ final class RowAntiEntropy {
     return peers.values().stream().anyMatch(peer -> peer.isStaying);
   }
 
-  Inventory onQuestion(InventoryRequest question, boolean isSaving) {
+  Inventory onQuestion(InventoryRequest question, boolean isSaving, boolean isStarted) {
     replica.observe(question.clock(), loop.nowNanos());
     Set<Long> streams = new HashSet<>();
     question.recent().forEach(range -> streams.add(range.stream()));
@@ -415,6 +421,7 @@ final class RowAntiEntropy {
         isComplete,
         isComplete ? replica.expired() : List.of(),
         isSaving,
+        isStarted,
         host.isStaying());
   }
 }

@@ -264,6 +264,56 @@ final class JobStoreTest {
     assertAfterMerge(List.of(facts.get(0)), Verdict.ALIVE, first);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"n2", "n3"})
+  void shouldMeasureAStepAlthoughANodeRestartedBeforeTheMerge(String restarted) {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.get(2).isCutOff = true;
+    long first = start(facts.get(2), 0);
+    stores.pass(3_000);
+    nodes.forEach(node -> node.aheadMillis = 600_000);
+    stores.pass(15_000);
+    restart(restarted, 600_000);
+
+    assertAfterMerge(facts.subList(0, 1), Verdict.ALIVE, first);
+    assertThat(facts.get(0).clockStepMillis("backup")).isCloseTo(600_000, within(100L));
+  }
+
+  /** After its clock is corrected, an owner saves the job again, with all its times moved. */
+  @ParameterizedTest
+  @CsvSource({
+    "START, false, ALIVE",
+    "START, true, ALIVE",
+    "SUCCESS, false, ALIVE",
+    "SUCCESS, true, ALIVE",
+    "FAILURE, false, DEAD"
+  })
+  void shouldUndoTheVerdictOfACutOffNodeThatStartedWithItsClockAhead(
+      Step step, boolean isCorrected, Verdict verdict) {
+    List<JobStore> facts = threeNodesWithAJob();
+    long seen = nodes.get(0).replicatedStore.epochMillis();
+    long started = step == Step.START ? seen : 0;
+    facts.get(0).save(timed(verdict, seen, seen, started), run(step));
+    stores.pass(3_000);
+    var node = stores.node("n3", 600_000);
+    node.isCutOff = true;
+    var owner = new JobStore(node.replicatedStore, 60 * SECOND, ids -> {});
+    node.start();
+    owner.take("backup", null);
+    owner.save(timed(Verdict.DEAD, seen + 603_000, seen, started), List.of());
+    stores.pass(3_000);
+    if (isCorrected) {
+      node.aheadMillis = 0;
+      long moved = seen - 600_000;
+      owner.save(timed(Verdict.DEAD, seen, moved, started == 0 ? 0 : moved), List.of());
+    }
+    node.isCutOff = false;
+
+    List<JobStore> all = List.of(facts.get(0), facts.get(1), owner);
+    assertAfterMerge(all, verdict, seen);
+    assertThat(all).extracting(it -> it.clockStepMillis("backup")).containsOnly(0L);
+  }
+
   @Test
   void shouldNotCountFromAStartOfAJobThatWasPurged() {
     List<JobStore> facts = threeNodesWithAJob();
