@@ -98,6 +98,8 @@ class ReloadTest {
               + " interval=1s");
       start();
       untilVerdict(node, "db", "ALIVE");
+      // A node that has just stalled registers no job, and would then have none to retire.
+      untilVerdict(node, "backup", "UNKNOWN");
       stop();
 
       write("");
