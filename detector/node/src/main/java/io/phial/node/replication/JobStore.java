@@ -75,6 +75,9 @@ public final class JobStore {
   /** The key of the logical clock at which a row was written, if its own clock is older. */
   private static final String WRITTEN = "writtenClock";
 
+  /** The key of the logical clock of the first row, in a later one of a job that has never run. */
+  private static final String DECLARED = "declaredClock";
+
   /** The key of the step of the wall clock between a record and the merged row that has it. */
   private static final String STEP = "stepMillis";
 
@@ -411,6 +414,9 @@ public final class JobStore {
       }
       starts.writeTo(json);
     }
+    if (reports.isEmpty() && before != null && isListed) {
+      keepDeclaration(before, json);
+    }
     // Without a report, the row's clock does not tell when it was written.
     String details =
         (reports.isEmpty() ? json.put(WRITTEN, replicatedStore.clock()) : json).encode();
@@ -560,7 +566,7 @@ public final class JobStore {
     if (job.generation() != previous.generation()
         || job.clock() - previous.clock() > 1_000 * ROUNDING_MILLIS
         || detail(job, AFTER, 0) != detail(previous, AFTER, 0)
-        || (detail(job, AFTER, 0) == 0 && !OpenStarts.areIn(job))
+        || declaredClock(job) != declaredClock(previous)
         || !OpenStarts.areSame(job, previous)) {
       return false;
     }
@@ -570,7 +576,21 @@ public final class JobStore {
         && reportMillis(previous) - reportMillis(job) > MajorityWallClock.APART_MILLIS_MAX;
   }
 
+  /** Returns when a job that has never run was declared, or 0 for any other. */
+  private static long declaredClock(Row job) {
+    boolean hasRun = detail(job, AFTER, 0) != 0 || OpenStarts.areIn(job);
+    return hasRun ? 0 : detail(job, DECLARED, detail(job, WRITTEN, 0));
+  }
+
+  private static void keepDeclaration(Row before, JsonObject details) {
+    long clock = declaredClock(before);
+    if (clock != 0) {
+      details.put(DECLARED, clock);
+    }
+  }
+
   private Row supersede(Row job, String state, JsonObject details) {
+    keepDeclaration(job, details);
     String json = details.put(WRITTEN, replicatedStore.clock()).encode();
     var text = new Row.Text(JOB, job.text().subject(), state, json);
     return replicatedStore.write(text, job.generation(), job.clock() + 1);

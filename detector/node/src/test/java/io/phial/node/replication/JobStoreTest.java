@@ -295,23 +295,53 @@ final class JobStoreTest {
     long started = step == Step.START ? seen : 0;
     facts.get(0).save(timed(verdict, seen, seen, started), run(step));
     stores.pass(3_000);
-    var node = stores.node("n3", 600_000);
-    node.isCutOff = true;
-    var owner = new JobStore(node.replicatedStore, 60 * SECOND, ids -> {});
-    node.start();
+    JobStore owner = restartAlone(600_000);
     owner.take("backup", null);
     owner.save(timed(Verdict.DEAD, seen + 603_000, seen, started), List.of());
     stores.pass(3_000);
     if (isCorrected) {
-      node.aheadMillis = 0;
+      nodes.get(2).aheadMillis = 0;
       long moved = seen - 600_000;
       owner.save(timed(Verdict.DEAD, seen, moved, started == 0 ? 0 : moved), List.of());
     }
-    node.isCutOff = false;
 
     List<JobStore> all = List.of(facts.get(0), facts.get(1), owner);
     assertAfterMerge(all, verdict, seen);
     assertThat(all).extracting(it -> it.clockStepMillis("backup")).containsOnly(0L);
+  }
+
+  /** If each side has declared the job by itself, the earlier declaration is no wrong time. */
+  @ParameterizedTest
+  @CsvSource({"true, UNKNOWN", "false, DEAD"})
+  void shouldUndoSuchAVerdictAboutAJobThatHasNeverRun(boolean isAhead, Verdict verdict) {
+    nodes = List.of(stores.node("n1"), stores.node("n2"), stores.node("n3"));
+    var facts =
+        nodes.stream().map(it -> new JobStore(it.replicatedStore, 60 * SECOND, ids -> {})).toList();
+    nodes.forEach(ReplicatedStoresFixture.Node::start);
+    stores.pass(5_000);
+    nodes.get(2).isCutOff = !isAhead;
+    long since = nodes.get(2).epochMillis();
+    JobStore owner = facts.get(2);
+    owner.save(timed(Verdict.UNKNOWN, since, since, 0), List.of());
+    stores.pass(20_000);
+    if (isAhead) {
+      owner = restartAlone(600_000);
+    } else {
+      facts.get(0).save(timed(Verdict.UNKNOWN, since + 20_000, since + 20_000, 0), List.of());
+      stores.pass(90_000);
+    }
+    owner.take("backup", null);
+    owner.save(timed(Verdict.DEAD, since + 110_000, since, 0), List.of());
+
+    assertAfterMerge(List.of(facts.get(0), facts.get(1), owner), verdict, since);
+  }
+
+  private JobStore restartAlone(long aheadMillis) {
+    var node = stores.node("n3", aheadMillis);
+    node.isCutOff = true;
+    var store = new JobStore(node.replicatedStore, 60 * SECOND, ids -> {});
+    nodes = List.of(nodes.get(0), nodes.get(1), node.start());
+    return store;
   }
 
   @Test
