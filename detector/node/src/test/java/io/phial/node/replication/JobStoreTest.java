@@ -279,6 +279,23 @@ final class JobStoreTest {
     assertThat(facts.get(0).clockStepMillis("backup")).isCloseTo(600_000, within(100L));
   }
 
+  @Test
+  void shouldKeepALaterStartAlthoughANodeOfTheOtherSideRestartedAfterAStep() {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.get(2).isCutOff = true;
+    nodes.forEach(node -> node.aheadMillis = 600_000);
+    stores.pass(15_000);
+    restart("n2", 600_000);
+    long success = nodes.get(0).replicatedStore.epochMillis();
+    facts.get(0).save(timed(Verdict.ALIVE, success, success, 0), run(Step.SUCCESS));
+    stores.pass(5_000);
+    start(facts.get(2), 0);
+    nodes.get(2).isCutOff = false;
+    stores.pass(30_000);
+
+    assertThat(facts.get(0).take("backup", null).startedEpochMillis()).isNotZero();
+  }
+
   /** After its clock is corrected, an owner saves the job again, with all its times moved. */
   @ParameterizedTest
   @CsvSource({
