@@ -69,19 +69,22 @@ public final class JobStore {
 
   private static final List<String> KINDS = List.of(FAILURE, RESULT, JOB);
 
-  /** The key of the clock of the last result that a record includes. */
+  /** The key of the clock of the last result that a record includes, or of its {@link #origin}. */
   private static final String AFTER = "afterClock";
 
   /** The key of the logical clock at which a row was written, if its own clock is older. */
   private static final String WRITTEN = "writtenClock";
 
-  /** The key of the logical clock of the first row, in a later one of a job that has never run. */
-  private static final String DECLARED = "declaredClock";
-
   /** The key of the step of the wall clock between a record and the merged row that has it. */
   private static final String STEP = "stepMillis";
 
   private static final long REPEAT_MICROS = Report.AGE_NANOS_MAX / 1_000;
+
+  /** A purge has dropped the removals after this time. */
+  private static final long PURGE_MICROS = 10_000_000;
+
+  /** A prime, so that instants a round time apart have different remainders. */
+  private static final long SPREAD_MICROS = 999_983;
 
   /** A result cannot be refused, so it must stay small. */
   private static final int ENDED_RUNS_MAX = 8;
@@ -396,6 +399,8 @@ public final class JobStore {
     JobReport end = reports.stream().filter(JobReport::isEnd).reduce((a, b) -> b).orElse(null);
     if (end != null && !isRetired) {
       resultClocks.merge(id, clock, Math::max);
+    } else if (!isListed && !isRetired) {
+      resultClocks.put(id, origin());
     }
     JsonObject json =
         JsonObject.of(
@@ -413,9 +418,6 @@ public final class JobStore {
             clock + 1, Math.min(0, record.startedEpochMillis() - replicatedStore.epochMillis()));
       }
       starts.writeTo(json);
-    }
-    if (reports.isEmpty() && before != null && isListed) {
-      keepDeclaration(before, json);
     }
     // Without a report, the row's clock does not tell when it was written.
     String details =
@@ -457,6 +459,21 @@ public final class JobStore {
     }
     reports.stream().filter(JobReport::isEnd).forEach(run -> rows.add(append(id, run)));
     return rows;
+  }
+
+  /**
+   * Returns the logical clock before which no run belongs to a job that is registered now. An
+   * earlier job of that id has the same generation if its removal has been dropped, which happens
+   * after any purge or when it is old. Later runs may be those of this job, across a partition.
+   */
+  private long origin() {
+    long clock = replicatedStore.clock();
+    long origin = clock - 1_000 * ReplicatedStore.SHORT_REMOVAL_MILLIS;
+    for (Row purge : replicatedStore.facts(PURGE)) {
+      origin = Math.max(origin, Math.min(purge.clock() + PURGE_MICROS, clock));
+    }
+    // Two registrations must differ, also after the same purge.
+    return origin - 1_000 * ROUNDING_MILLIS - clock % SPREAD_MICROS;
   }
 
   private List<Row> writeResult(
@@ -563,10 +580,8 @@ public final class JobStore {
    * that lead for downtime. Its verdict is void, and the owner must judge the earlier row again.
    */
   private boolean isMisdated(Row job, Row previous) {
-    if (job.generation() != previous.generation()
-        || job.clock() - previous.clock() > 1_000 * ROUNDING_MILLIS
-        || detail(job, AFTER, 0) != detail(previous, AFTER, 0)
-        || declaredClock(job) != declaredClock(previous)
+    if (job.clock() - previous.clock() > 1_000 * ROUNDING_MILLIS
+        || !followSameResult(job, previous)
         || !OpenStarts.areSame(job, previous)) {
       return false;
     }
@@ -576,21 +591,13 @@ public final class JobStore {
         && reportMillis(previous) - reportMillis(job) > MajorityWallClock.APART_MILLIS_MAX;
   }
 
-  /** Returns when a job that has never run was declared, or 0 for any other. */
-  private static long declaredClock(Row job) {
-    boolean hasRun = detail(job, AFTER, 0) != 0 || OpenStarts.areIn(job);
-    return hasRun ? 0 : detail(job, DECLARED, detail(job, WRITTEN, 0));
-  }
-
-  private static void keepDeclaration(Row before, JsonObject details) {
-    long clock = declaredClock(before);
-    if (clock != 0) {
-      details.put(DECLARED, clock);
-    }
+  private static boolean followSameResult(Row job, Row other) {
+    return job.generation() == other.generation()
+        && detail(job, AFTER, 0) != 0
+        && detail(job, AFTER, 0) == detail(other, AFTER, 0);
   }
 
   private Row supersede(Row job, String state, JsonObject details) {
-    keepDeclaration(job, details);
     String json = details.put(WRITTEN, replicatedStore.clock()).encode();
     var text = new Row.Text(JOB, job.text().subject(), state, json);
     return replicatedStore.write(text, job.generation(), job.clock() + 1);

@@ -54,7 +54,7 @@ public final class ReplicatedStore {
   private static final int BATCHES_PER_TURN = 8;
   private static final int UNSENT_ROWS_MAX = 1 << 15;
   private static final long REMOVAL_MILLIS = TimeUnit.DAYS.toMillis(90);
-  private static final long SHORT_REMOVAL_MILLIS = TimeUnit.DAYS.toMillis(7);
+  static final long SHORT_REMOVAL_MILLIS = TimeUnit.DAYS.toMillis(7);
 
   /** A crash may lose unconfirmed changes that are younger than this. */
   private static final long UNSAVED_MILLIS_MAX = 2_000;

@@ -361,21 +361,45 @@ final class JobStoreTest {
     return store;
   }
 
-  @Test
-  void shouldNotCountFromAStartOfAJobThatWasPurged() {
+  /** A purge of any prefix drops all removals, and old ones go by themselves. */
+  @ParameterizedTest
+  @CsvSource({"backup, 0", "other, 0", "other, 1", ", 7"})
+  void shouldNotCountFromAStartOfAJobWhoseRemovalWasDropped(String prefix, long days) {
     List<JobStore> facts = threeNodesWithAJob();
     start(facts.get(0), 0);
     stores.pass(3_000);
     nodes.get(2).isCutOff = true;
     ReplicatedStore store = nodes.get(0).replicatedStore;
     facts.get(0).remove("backup");
-    store.declare(new Row.Text(JobStore.PURGE, "backup", "", "{}"));
+    if (prefix != null) {
+      store.declare(new Row.Text(JobStore.PURGE, prefix, "", "{}"));
+    }
     stores.pass(5_000);
     store.dropRemovals();
+    stores.skip(days * 86_400_000);
     stores.pass(60_000);
     long next = start(facts.get(0), 0);
 
     assertAfterMerge(facts, Verdict.ALIVE, next);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldCountFromTheFirstStartOfAJobThatBothSidesHaveRegistered(boolean isAfterPurge) {
+    nodes = List.of(stores.node("n1"), stores.node("n2"), stores.node("n3"));
+    var facts =
+        nodes.stream().map(it -> new JobStore(it.replicatedStore, 60 * SECOND, ids -> {})).toList();
+    nodes.forEach(ReplicatedStoresFixture.Node::start);
+    if (isAfterPurge) {
+      nodes.get(0).replicatedStore.declare(new Row.Text(JobStore.PURGE, "other", "", "{}"));
+    }
+    stores.pass(15_000);
+    nodes.get(2).isCutOff = true;
+    long first = start(facts.get(0), 0);
+    stores.pass(10_000);
+    start(facts.get(2), 0);
+
+    assertAfterMerge(facts, Verdict.ALIVE, first);
   }
 
   @ParameterizedTest
