@@ -10,6 +10,7 @@ import io.phial.core.owner.JobReport;
 import io.phial.core.placement.Slots;
 import io.phial.core.record.ClientRecord;
 import io.phial.core.record.ClientRecordCodec;
+import io.phial.core.record.LastVerdict;
 import io.phial.core.record.MalformedRecordException;
 import io.phial.core.replication.Row;
 import io.phial.core.report.Report;
@@ -74,6 +75,9 @@ public final class JobStore {
 
   /** The key of the logical clock at which a row was written, if its own clock is older. */
   private static final String WRITTEN = "writtenClock";
+
+  /** The key that says that another node called the job DEAD, because it knew of no start. */
+  private static final String MISSED = "missed";
 
   /** The key of the step of the wall clock between a record and the merged row that has it. */
   private static final String STEP = "stepMillis";
@@ -285,9 +289,9 @@ public final class JobStore {
       return record;
     }
     long firstMillis = startsOf(job).firstMillis(record.startedEpochMillis());
-    // A DEAD for a missed run is wrong if another node took that run's start in time.
+    // A DEAD for a missed run is wrong exactly if another node took that run's start in time.
     boolean isInDoubt =
-        record.isOver() && result.clock == afterClock && detail(job, STEP, -1) != -1;
+        result.clock == afterClock && detail(job, record.isOver() ? STEP : MISSED, -1) != -1;
     if (result.successMillis != 0 && (result.clock > afterClock || isInDoubt)) {
       long[] others = {result.startMillis, Math.max(firstMillis, result.successMillis)};
       return Job.afterSuccess(record, expected, result.successMillis, others);
@@ -591,6 +595,20 @@ public final class JobStore {
         && reportMillis(previous) - reportMillis(job) > MajorityWallClock.APART_MILLIS_MAX;
   }
 
+  /** Returns whether a running job was called DEAD before its start, which its writer missed. */
+  private boolean undoesDeath(Row job, Row other) {
+    if (isDead(job) || !isDead(other) || OpenStarts.areIn(other) || !followSameResult(job, other)) {
+      return false;
+    }
+    ClientRecord dead = decode(other);
+    LastVerdict death = dead == null ? null : dead.last();
+    return death != null && death.atEpochMillis() + stepMillis(other) < reportMillis(job);
+  }
+
+  private static boolean isDead(Row job) {
+    return job.text().state().equals(Verdict.DEAD.name());
+  }
+
   private static boolean followSameResult(Row job, Row other) {
     return job.generation() == other.generation()
         && detail(job, AFTER, 0) != 0
@@ -605,8 +623,8 @@ public final class JobStore {
 
   /**
    * Adds the starts of other rows to the row that counts. Its writer may have missed them, and
-   * would then report a hang late. Returns whether any was new. The owner corrects the record when
-   * it takes it.
+   * would then report a hang late. Also notes their DEAD for a missed run, which a late start must
+   * not undo. Returns whether anything was new. The owner corrects the record when it takes it.
    */
   private boolean mergeStarts(Row job, List<Row> others) {
     OpenStarts starts = startsOf(job);
@@ -616,9 +634,13 @@ public final class JobStore {
         isNews |= starts.addAll(other, leadMillis(other, job));
       }
     }
-    JsonObject details = isNews ? RowJsonParser.read(job, json -> json) : null;
+    boolean isMissed =
+        others.stream().anyMatch(other -> undoesDeath(job, other)) && detail(job, MISSED, 0) == 0;
+    JsonObject details = isNews || isMissed ? RowJsonParser.read(job, json -> json) : null;
     if (details == null) {
       return false;
+    } else if (isMissed) {
+      details.put(MISSED, 1);
     }
     starts.writeTo(details.put(STEP, stepMillis(job)));
     supersede(job, job.text().state(), details);

@@ -361,6 +361,33 @@ final class JobStoreTest {
     return store;
   }
 
+  /** A node that has restarted alone calls no job late, so it takes a late start as any other. */
+  @ParameterizedTest
+  @CsvSource({
+    "105000, 110000, ALIVE",
+    "120000, 110000, DEAD",
+    "120000, 0, ALIVE",
+    "105000, 50000, ALIVE", // The DEAD is by an older schedule.
+    "120000, 125000, ALIVE" // The schedule counts from a change after the success.
+  })
+  void shouldKeepTheDeadOfAMissedRunOnlyIfTheStartOnTheOtherSideWasLate(
+      long startMillis, long deadMillis, Verdict verdict) {
+    List<JobStore> facts = threeNodesWithAJob();
+    long success = nodes.get(0).replicatedStore.epochMillis();
+    facts.get(0).save(timed(Verdict.ALIVE, success, success, 0), run(Step.SUCCESS));
+    stores.pass(3_000);
+    facts.get(2).take("backup", null);
+    nodes.get(2).isCutOff = true;
+    stores.pass(startMillis - 3_000);
+    long start = start(facts.get(2), 0);
+    stores.pass(10_000);
+    if (deadMillis != 0) {
+      facts.get(0).save(timed(Verdict.DEAD, success + deadMillis, success, 0), List.of());
+    }
+
+    assertAfterMerge(facts, verdict, start);
+  }
+
   /** A purge of any prefix drops all removals, and old ones go by themselves. */
   @ParameterizedTest
   @CsvSource({"backup, 0", "other, 0", "other, 1", ", 7"})
