@@ -72,7 +72,9 @@ final class JobReportHandler extends ReportHandler {
 
   private boolean isRepeat(Report.Run run, ClientSpec known, int row, long nowNanos) {
     long incarnation = run.spec().incarnation();
-    if (incarnation != known.incarnation()) {
+    // A job that is expected again has no run, although its last one may not have ended.
+    boolean isNew = shard.verdict(row) == Verdict.UNKNOWN && !shard.runs().isRunning(row);
+    if (incarnation != known.incarnation() || isNew) {
       return precedence.hasRunEnded(known.id(), incarnation, nowNanos)
           || (run.step() == Step.START
               && precedence.hasRunEnded(

@@ -335,6 +335,20 @@ class JobRunsTest {
     assertThat(f.verdict()).isEqualTo(end);
   }
 
+  @ParameterizedTest
+  @CsvSource({"START, SUCCESS, ALIVE", "START, FAILURE, DEAD", "FAILURE, FAILURE, UNKNOWN"})
+  void shouldCountTheFirstEndOfARunWhoseJobWasForgottenAndIsExpectedAgain(
+      Report.Run.Step before, Report.Run.Step after, Verdict verdict) {
+    ClientSpec run = ClientSpec.of(ID).withIncarnation(7);
+    expectFor(1, Map.of(ID, SOON));
+    report(run, before);
+    f.n3.request(Report.Goodbye.retire(ID));
+    assertThat(f.verdict()).isEqualTo(LEFT);
+    expectFor(1, Map.of(ID, SOON));
+    report(run, after);
+    assertThat(f.verdict()).isEqualTo(verdict);
+  }
+
   @Test
   void shouldNotLetARepeatedStartReopenARunThatHasFailedUnderItsOtherNumber() {
     report(HOURLY.withIncarnation(7), START);
