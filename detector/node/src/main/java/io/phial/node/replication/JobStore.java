@@ -76,6 +76,9 @@ public final class JobStore {
   /** The key of the logical clock at which a row was written, if its own clock is older. */
   private static final String WRITTEN = "writtenClock";
 
+  /** The key of the logical clock of the expectation by which a job has just become DEAD. */
+  private static final String EXPECTED = "expectedClock";
+
   /** The key that says that another node called the job DEAD, because it knew of no start. */
   private static final String MISSED = "missed";
 
@@ -423,6 +426,12 @@ public final class JobStore {
       }
       starts.writeTo(json);
     }
+    if (reports.isEmpty()
+        && record.verdict() == Verdict.DEAD
+        && before != null
+        && !isDead(before)) {
+      json.put(EXPECTED, expectedClock(id));
+    }
     // Without a report, the row's clock does not tell when it was written.
     String details =
         (reports.isEmpty() ? json.put(WRITTEN, replicatedStore.clock()) : json).encode();
@@ -568,7 +577,7 @@ public final class JobStore {
     Row previous = Objects.requireNonNullElse(lastRows.put(id, job), job);
     if (previous.equals(job) && arrived.equals(job)) {
       return false;
-    } else if (!replicatedStore.isOwn(arrived) && isMisdated(job, previous)) {
+    } else if (!replicatedStore.isOwn(arrived) && isMisjudged(job, previous)) {
       JsonObject details = RowJsonParser.read(previous, json -> json);
       if (details != null) {
         lastRows.put(id, supersede(job, previous.text().state(), details));
@@ -579,11 +588,12 @@ public final class JobStore {
   }
 
   /**
-   * Returns whether a row has the same reports as the one before it, but makes them older than this
-   * node has seen them grow. Its writer has then started alone with its clock ahead, and has taken
-   * that lead for downtime. Its verdict is void, and the owner must judge the earlier row again.
+   * Returns whether a row has the same reports as the one before it, but a void verdict, so that
+   * the owner must judge the earlier row again. Either it is DEAD by an expectation that had been
+   * replaced. Or it makes the reports older than this node has seen them grow, because its writer
+   * has started alone with its clock ahead, and has taken that lead for downtime.
    */
-  private boolean isMisdated(Row job, Row previous) {
+  private boolean isMisjudged(Row job, Row previous) {
     if (job.clock() - previous.clock() > 1_000 * ROUNDING_MILLIS
         || !followSameResult(job, previous)
         || !OpenStarts.areSame(job, previous)) {
@@ -592,7 +602,21 @@ public final class JobStore {
     long ageMillis = replicatedStore.epochMillis() - writtenMillis(previous);
     long watchedMillis = replicatedStore.runningMillis() - previous.bornMillis();
     return Math.abs(ageMillis - watchedMillis) <= MajorityWallClock.APART_MILLIS_MAX
-        && reportMillis(previous) - reportMillis(job) > MajorityWallClock.APART_MILLIS_MAX;
+        && ((!isDead(previous) && hasMissedEdit(job))
+            || reportMillis(previous) - reportMillis(job) > MajorityWallClock.APART_MILLIS_MAX);
+  }
+
+  /** An edit that comes with the DEAD or after it does not undo it, as on a single node. */
+  private boolean hasMissedEdit(Row job) {
+    long editClock = expectedClock(job.text().subject());
+    return isDead(job)
+        && detail(job, EXPECTED, Long.MAX_VALUE) < editClock
+        && detail(job, WRITTEN, 0) - editClock > 1_000 * ROUNDING_MILLIS;
+  }
+
+  private long expectedClock(String id) {
+    Row expectation = replicatedStore.present(StorageQuota.EXPECTATION, id);
+    return expectation == null ? 0 : expectation.clock();
   }
 
   /** Returns whether a running job was called DEAD before its start, which its writer missed. */

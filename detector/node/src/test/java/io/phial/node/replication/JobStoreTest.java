@@ -388,6 +388,30 @@ final class JobStoreTest {
     assertAfterMerge(facts, verdict, start);
   }
 
+  @ParameterizedTest
+  @CsvSource({"before the partition, DEAD", "in the partition, ALIVE", "after the verdict, DEAD"})
+  void shouldUndoADeadOnlyIfItsWriterHadMissedAnEarlierEdit(String when, Verdict verdict) {
+    List<JobStore> facts = threeNodesWithAJob();
+    long success = nodes.get(0).replicatedStore.epochMillis();
+    facts.get(0).save(timed(Verdict.ALIVE, success, success, 0), run(Step.SUCCESS));
+    editIf(when.startsWith("before"));
+    facts.get(2).take("backup", null);
+    nodes.get(2).isCutOff = true;
+    editIf(when.startsWith("in"));
+    stores.pass(104_000);
+    facts.get(2).save(timed(Verdict.DEAD, success + 110_000, success, 0), List.of());
+    editIf(when.startsWith("after"));
+
+    assertAfterMerge(facts, verdict, success);
+  }
+
+  private void editIf(boolean isDue) {
+    if (isDue) {
+      nodes.get(0).replicatedStore.put(new Row.Text(StorageQuota.EXPECTATION, "backup", "", "{}"));
+    }
+    stores.pass(3_000);
+  }
+
   /** A purge of any prefix drops all removals, and old ones go by themselves. */
   @ParameterizedTest
   @CsvSource({"backup, 0", "other, 0", "other, 1", ", 7"})
