@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -87,11 +88,11 @@ public final class JobStore {
 
   private static final long REPEAT_MICROS = Report.AGE_NANOS_MAX / 1_000;
 
-  /** A purge has dropped the removals after this time. */
-  private static final long PURGE_MICROS = 10_000_000;
+  /** Beyond this, a node that returns can add the start of a forgotten job to its successor. */
+  private static final int REMOVALS_MAX = 1 << 14;
 
   /** A prime, so that instants a round time apart have different remainders. */
-  private static final long SPREAD_MICROS = 999_983;
+  private static final long SPREAD_MICROS = 997;
 
   /** A result cannot be refused, so it must stay small. */
   private static final int ENDED_RUNS_MAX = 8;
@@ -181,6 +182,11 @@ public final class JobStore {
 
   /** The clock of the last result that the owner has, of each job that is not retired. */
   private final Map<String, Long> resultClocks = new ConcurrentHashMap<>();
+
+  /**
+   * The clocks of the latest removals of jobs, which a purge of any prefix drops from the facts.
+   */
+  private final Map<String, Long> removalClocks = new LinkedHashMap<>();
 
   private final long retentionMillis;
 
@@ -407,7 +413,7 @@ public final class JobStore {
     if (end != null && !isRetired) {
       resultClocks.merge(id, clock, Math::max);
     } else if (!isListed && !isRetired) {
-      resultClocks.put(id, origin());
+      resultClocks.put(id, origin(id));
     }
     JsonObject json =
         JsonObject.of(
@@ -476,17 +482,25 @@ public final class JobStore {
 
   /**
    * Returns the logical clock before which no run belongs to a job that is registered now. An
-   * earlier job of that id has the same generation if its removal has been dropped, which happens
-   * after any purge or when it is old. Later runs may be those of this job, across a partition.
+   * earlier job of that id has the same generation if its removal has been dropped. Later runs may
+   * be those of this job, across a partition.
    */
-  private long origin() {
+  private long origin(String id) {
     long clock = replicatedStore.clock();
-    long origin = clock - 1_000 * ReplicatedStore.SHORT_REMOVAL_MILLIS;
-    for (Row purge : replicatedStore.facts(PURGE)) {
-      origin = Math.max(origin, Math.min(purge.clock() + PURGE_MICROS, clock));
+    long oldClock = clock - 1_000 * ReplicatedStore.SHORT_REMOVAL_MILLIS;
+    synchronized (removalClocks) {
+      // Two registrations must differ, also after the same removal.
+      return Math.max(oldClock, removalClocks.getOrDefault(id, 0L) + clock % SPREAD_MICROS);
     }
-    // Two registrations must differ, also after the same purge.
-    return origin - 1_000 * ROUNDING_MILLIS - clock % SPREAD_MICROS;
+  }
+
+  private void noteRemoval(Row job) {
+    synchronized (removalClocks) {
+      removalClocks.merge(job.text().subject(), job.clock(), Math::max);
+      if (removalClocks.size() > REMOVALS_MAX) {
+        removalClocks.remove(removalClocks.keySet().iterator().next());
+      }
+    }
   }
 
   private List<Row> writeResult(
@@ -572,6 +586,9 @@ public final class JobStore {
     Row job = replicatedStore.present(JOB, id);
     if (job == null) {
       lastRows.remove(id);
+      if (arrived.isRemoval()) {
+        noteRemoval(arrived);
+      }
       return false;
     }
     Row previous = Objects.requireNonNullElse(lastRows.put(id, job), job);
@@ -625,8 +642,17 @@ public final class JobStore {
       return false;
     }
     ClientRecord dead = decode(other);
+    ClientRecord running = decode(job);
     LastVerdict death = dead == null ? null : dead.last();
-    return death != null && death.atEpochMillis() + stepMillis(other) < reportMillis(job);
+    if (dead == null || running == null || death == null) {
+      return false;
+    }
+    // An edit may have restarted the schedule, so that the start was in time.
+    boolean isEdited =
+        expectedClock(job.text().subject()) > detail(job, AFTER, 0)
+            || dead.spec().intervalNanos() != running.spec().intervalNanos()
+            || !dead.spec().type().equals(running.spec().type());
+    return !isEdited && death.atEpochMillis() + stepMillis(other) < reportMillis(job);
   }
 
   private static boolean isDead(Row job) {

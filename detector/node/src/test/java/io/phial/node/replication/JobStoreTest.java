@@ -71,7 +71,12 @@ final class JobStoreTest {
 
   /** Returns a job that is due every 100 s with a grace of 10 s. A run may take 50 s. */
   private static ClientRecord timed(Verdict verdict, long decided, long seen, long started) {
-    var schedule = new Schedule("", "", 100 * SECOND, 10 * SECOND, 50 * SECOND);
+    return timed(100, verdict, decided, seen, started);
+  }
+
+  private static ClientRecord timed(
+      long seconds, Verdict verdict, long decided, long seen, long started) {
+    var schedule = new Schedule("", "", seconds * SECOND, 10 * SECOND, 50 * SECOND);
     ClientSpec spec = ClientSpec.of("backup").withSchedule(schedule);
     var last = new LastVerdict(decided, verdict, Evidence.SILENCE, "");
     byte[] none = {};
@@ -405,6 +410,26 @@ final class JobStoreTest {
     assertAfterMerge(facts, verdict, success);
   }
 
+  /** An edit that makes a run due at once restarts the schedule, which no record shows. */
+  @ParameterizedTest
+  @CsvSource({"100, true", "60, false"})
+  void shouldNotCallAStartLateIfTheScheduleHasChanged(long seconds, boolean isEditKnown) {
+    List<JobStore> facts = threeNodesWithAJob();
+    long success = nodes.get(0).replicatedStore.epochMillis();
+    facts.get(0).save(timed(Verdict.ALIVE, success, success, 0), run(Step.SUCCESS));
+    stores.pass(90_000);
+    editIf(isEditKnown);
+    facts.get(2).take("backup", null);
+    nodes.get(2).isCutOff = true;
+    stores.pass(17_000);
+    facts.get(2).save(timed(Verdict.DEAD, success + 110_000, success, 0), List.of());
+    stores.pass(10_000);
+    long start = success + 120_000;
+    facts.get(0).save(timed(seconds, Verdict.ALIVE, start, start, start), run(Step.START));
+
+    assertAfterMerge(facts, Verdict.ALIVE, start);
+  }
+
   private void editIf(boolean isDue) {
     if (isDue) {
       nodes.get(0).replicatedStore.put(new Row.Text(StorageQuota.EXPECTATION, "backup", "", "{}"));
@@ -441,13 +466,14 @@ final class JobStoreTest {
     var facts =
         nodes.stream().map(it -> new JobStore(it.replicatedStore, 60 * SECOND, ids -> {})).toList();
     nodes.forEach(ReplicatedStoresFixture.Node::start);
-    if (isAfterPurge) {
-      nodes.get(0).replicatedStore.declare(new Row.Text(JobStore.PURGE, "other", "", "{}"));
-    }
-    stores.pass(15_000);
+    stores.pass(5_000);
     nodes.get(2).isCutOff = true;
     long first = start(facts.get(0), 0);
-    stores.pass(10_000);
+    stores.pass(5_000);
+    if (isAfterPurge) {
+      nodes.get(2).replicatedStore.declare(new Row.Text(JobStore.PURGE, "other", "", "{}"));
+    }
+    stores.pass(15_000);
     start(facts.get(2), 0);
 
     assertAfterMerge(facts, Verdict.ALIVE, first);
