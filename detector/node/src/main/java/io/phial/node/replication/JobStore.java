@@ -487,18 +487,25 @@ public final class JobStore {
    */
   private long origin(String id) {
     long clock = replicatedStore.clock();
-    long oldClock = clock - 1_000 * ReplicatedStore.SHORT_REMOVAL_MILLIS;
     synchronized (removalClocks) {
       // Two registrations must differ, also after the same removal.
-      return Math.max(oldClock, removalClocks.getOrDefault(id, 0L) + clock % SPREAD_MICROS);
+      return Math.max(earliestOrigin(), removalClocks.getOrDefault(id, 0L) + clock % SPREAD_MICROS);
     }
   }
 
+  private long earliestOrigin() {
+    return replicatedStore.clock() - 1_000 * ReplicatedStore.SHORT_REMOVAL_MILLIS;
+  }
+
   private void noteRemoval(Row job) {
+    long earliestClock = earliestOrigin();
     synchronized (removalClocks) {
-      removalClocks.merge(job.text().subject(), job.clock(), Math::max);
-      if (removalClocks.size() > REMOVALS_MAX) {
-        removalClocks.remove(removalClocks.keySet().iterator().next());
+      Long before = removalClocks.remove(job.text().subject());
+      removalClocks.put(job.text().subject(), Math.max(job.clock(), before == null ? 0 : before));
+      var clocks = removalClocks.values().iterator();
+      while (clocks.hasNext()
+          && (clocks.next() < earliestClock || removalClocks.size() > REMOVALS_MAX)) {
+        clocks.remove();
       }
     }
   }
