@@ -113,6 +113,11 @@ public final class JobTable {
     unsaved.add(row);
   }
 
+  /** An operator has changed a job's schedule. The next owner must not take that for news. */
+  public void onReschedule(int row) {
+    unsaved.add(row);
+  }
+
   /** The wall clock has stepped, so a job's next run and the times in its record are wrong. */
   public void onClockStep(int row) {
     Objects.requireNonNull(of(row)).forgetNextRun();

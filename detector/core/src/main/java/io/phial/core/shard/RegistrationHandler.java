@@ -205,6 +205,10 @@ final class RegistrationHandler {
     }
     boolean wasDue = known.isJob() && isRunDue(row);
     declareJob(known.withSession(0, 0).withSchedule(schedule));
+    // A DEAD has no deadline, and its record must keep the schedule by which it was judged.
+    if (!judge.verdict(row).isOver()) {
+      clients.jobs().onReschedule(row);
+    }
     if (hasLeft || (!known.isJob() && judge.verdict(row) == Verdict.SUSPECT)) {
       clients.jobs().restart(row, clock.nowNanos());
       judge.change(row, Verdict.UNKNOWN, Evidence.REGISTERED, "its next run is expected");

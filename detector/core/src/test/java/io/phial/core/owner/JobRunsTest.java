@@ -394,6 +394,24 @@ class JobRunsTest {
   }
 
   @Test
+  void shouldMissARunOfAShortenedScheduleAfterATakeover() throws Exception {
+    var shortened = Map.of(ID, new Schedule("", "", 20 * SECOND, 5 * SECOND, 0));
+    expectFor(10, Map.of(ID, new Schedule("", "", 3_600 * SECOND, 5 * SECOND, 0)));
+    expectFor(11, shortened);
+    killOwner();
+    expectFor(12, shortened);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldKeepTheScheduleInTheRecordOfADeadJob() {
+    expectFor(30, Map.of(ID, new Schedule("", "", 20 * SECOND, SECOND, 0)));
+    expectFor(3, Map.of(ID, new Schedule("", "", 3_600 * SECOND, SECOND, 0)));
+    assertThat(f.jobs.get(ID).verdict()).isEqualTo(DEAD);
+    assertThat(f.jobs.get(ID).spec().intervalNanos()).isEqualTo(20 * SECOND);
+  }
+
+  @Test
   void shouldNotTakeARepeatedStartForAnotherRun() {
     Schedule brief = new Schedule("", "", 3_600 * SECOND, 0, 4 * SECOND);
     ClientSpec run = ClusterFixture.udp(7).withSchedule(brief);
