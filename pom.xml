@@ -57,7 +57,7 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2027-01-02T00:00:00Z</project.build.outputTimestamp>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <!-- A placeholder. The release workflow passes the address of the repository that it runs in. -->
     <repository.url>https://phial.example/phial</repository.url>
     <!-- japicmp compares the libraries with this release. The first one to be published can only be compared with itself. -->
@@ -114,7 +114,7 @@
     <errorprone.version>2.42.0</errorprone.version>
     <google-java-format.version>1.28.0</google-java-format.version>
 
-    <!-- Hazelcast needs these. Netty needs the last one on newer JDKs. -->
+    <!-- Hazelcast needs these. Netty, SQLite and the datagram sockets need the last one. -->
     <jvm.opens>--add-modules java.se --add-exports java.base/jdk.internal.ref=ALL-UNNAMED --add-opens java.base/java.lang=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED --add-opens java.management/sun.management=ALL-UNNAMED --add-opens jdk.management/com.sun.management.internal=ALL-UNNAMED --enable-native-access=ALL-UNNAMED</jvm.opens>
     <!-- Libraries set this. An empty one is left out of the manifest. -->
     <module.name/>
@@ -238,7 +238,7 @@
         <artifactId>vertx-core</artifactId>
         <version>${vertx.version}</version>
         <exclusions>
-          <!-- Vert.x adds a second Jackson when the build runs on JDK 21 or later; the jar must not depend on that. -->
+          <!-- Vert.x would add Jackson 3 beside Jackson 2. -->
           <exclusion>
             <groupId>tools.jackson.core</groupId>
             <artifactId>*</artifactId>
@@ -761,10 +761,10 @@
             <configuration>
               <rules>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>[3.8.7,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <dependencyConvergence/>
                 <bannedDependencies>

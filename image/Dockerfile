@@ -2,7 +2,7 @@
 #
 # BUILD_IMAGE needs a shell and Java. If it has jlink, the runtime includes only the modules in use.
 # RUN_IMAGE needs the C library that Java was linked with and nothing else: no shell, no package manager.
-ARG BUILD_IMAGE=eclipse-temurin:17-jdk
+ARG BUILD_IMAGE=eclipse-temurin:25-jdk
 ARG RUN_IMAGE=debian:12-slim
 
 FROM ${BUILD_IMAGE} AS runtime

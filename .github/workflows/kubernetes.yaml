@@ -16,8 +16,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with: {persist-credentials: false}
-      - uses: actions/setup-java@v5
-        with: {distribution: temurin, java-version: 17, cache: maven}
+      - uses: ./.github/actions/toolchain
       - uses: helm/kind-action@v1.14.0
         with: {cluster_name: kind, config: .github/kind.yaml, node_image: "kindest/node:v1.34.3", wait: 180s}
       - name: Prepare the machines

@@ -24,8 +24,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with: {persist-credentials: false}
-      - uses: actions/setup-java@v5
-        with: {distribution: temurin, java-version: 17}
+      - uses: ./.github/actions/toolchain
       - run: mvn -B -Prelease -DskipTests package -Drepository.url="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       - name: Check that the tag, the build and the changelog have the same version
         run: |

@@ -11,18 +11,13 @@ permissions:
 
 jobs:
   verify:
-    name: JDK ${{ matrix.java }}
+    name: Fast tests and static checks
     runs-on: ubuntu-24.04
     timeout-minutes: 30
-    strategy:
-      fail-fast: false
-      matrix:
-        java: [17, 25]
     steps:
       - uses: actions/checkout@v6
         with: {persist-credentials: false}
-      - uses: actions/setup-java@v5
-        with: {distribution: temurin, java-version: "${{ matrix.java }}", cache: maven}
+      - uses: ./.github/actions/toolchain
       - run: mvn -B verify -Plint
 
   all:
@@ -32,7 +27,6 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with: {persist-credentials: false}
-      - uses: actions/setup-java@v5
-        with: {distribution: temurin, java-version: 17}
+      - uses: ./.github/actions/toolchain
       - name: Run all checks as root, which network faults need
         run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" .ci/run

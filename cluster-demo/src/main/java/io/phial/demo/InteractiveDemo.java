@@ -4,6 +4,7 @@ import static io.phial.demo.VerdictEvent.NODE;
 
 import io.phial.harness.Poll;
 import io.phial.harness.Tool;
+import java.io.Console;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -95,13 +96,14 @@ final class InteractiveDemo {
    * Opens an address in the user's browser. AWT could do it, but is slow to load and may be absent.
    * Does nothing without a desktop, or when a script rather than a person runs the demo.
    */
-  @SuppressWarnings("SystemConsoleNull") // On JDK 22 to 24, a script gets a browser too.
   private static void openBrowser(String url) {
     Predicate<String> isSet = variable -> !System.getenv().getOrDefault(variable, "").isEmpty();
     boolean mac = System.getProperty("os.name").startsWith("Mac");
     boolean linuxDesktop = isSet.test("DISPLAY") || isSet.test("WAYLAND_DISPLAY");
+    Console console = System.console();
+    boolean hasTerminal = console != null && console.isTerminal();
     try {
-      if ((mac ? !isSet.test("SSH_CONNECTION") : linuxDesktop) && System.console() != null) {
+      if ((mac ? !isSet.test("SSH_CONNECTION") : linuxDesktop) && hasTerminal) {
         // In a session of its own, a newly started browser survives the demo's Ctrl-C.
         Tool.launch(mac ? List.of("open", url) : List.of("setsid", "xdg-open", url));
       }

@@ -186,10 +186,8 @@ class StarterIT {
 
     application(boot, "plain", "worker.Worker", List.of(nodes, "--plain-exit=true"))
         .awaitVerdict("DEAD.*System.exit");
-    if (Runtime.version().feature() >= 21) {
-      application(boot, "virtual", "worker.Worker", List.of(nodes, "--virtual-exit=true"))
-          .awaitVerdict("DEAD.*System.exit");
-    }
+    application(boot, "virtual", "worker.Worker", List.of(nodes, "--virtual-exit=true"))
+        .awaitVerdict("DEAD.*System.exit");
 
     Program throwing =
         application(boot, "throws", "worker.Worker", List.of(nodes, "--returns=true"));

@@ -32,15 +32,9 @@ record Terminal(boolean hasColours, int columns) {
   }
 
   /** Returns whether standard input and output are both a terminal. */
-  @SuppressWarnings("SystemConsoleNull") // It is null without a terminal, except on JDK 22 to 24.
   static boolean isAttached() {
     Console console = System.console();
-    try {
-      return console != null && (Boolean) Console.class.getMethod("isTerminal").invoke(console);
-    } catch (ReflectiveOperationException e) {
-      // Before JDK 22, the method is missing and every console is a terminal.
-      return true;
-    }
+    return console != null && console.isTerminal();
   }
 
   private static String askStty() {

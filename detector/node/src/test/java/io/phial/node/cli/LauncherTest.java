@@ -67,6 +67,21 @@ class LauncherTest {
   }
 
   @Test
+  void shouldNameAJavaThatIsTooOld() throws Exception {
+    for (String version : List.of("1.8.0_452", "17.0.15", "24")) {
+      write("my jdk/release", "JAVA_VERSION=\"" + version + "\"\n");
+      Process process = start("node");
+      assertThat(process.inputReader(UTF_8).readAllAsString())
+          .endsWith("my jdk/bin/java is too old: set JAVA_HOME to Java 25 or later\n");
+      assertThat(process.waitFor()).isEqualTo(1);
+    }
+    for (String version : List.of("25", "25.0.3", "26-ea", "100")) {
+      write("my jdk/release", "JAVA_VERSION=\"" + version + "\"\n");
+      assertThat(run("node")).endsWith("node");
+    }
+  }
+
+  @Test
   void shouldMakeOneArchivePerJarAndJava() throws Exception {
     assertThat(run("members")).anyMatch(word -> word.startsWith(ARCHIVE));
     run("members");
@@ -122,12 +137,16 @@ class LauncherTest {
     assertThat(process.waitFor()).isZero();
   }
 
-  private List<String> run(String... args) throws Exception {
+  private Process start(String... args) throws IOException {
     ProcessBuilder builder = new ProcessBuilder("sh", "link").directory(dir.toFile());
     builder.command().addAll(List.of(args));
     builder.environment().keySet().retainAll(List.of("PATH"));
     builder.environment().putAll(environment);
-    Process process = builder.redirectErrorStream(true).start();
+    return builder.redirectErrorStream(true).start();
+  }
+
+  private List<String> run(String... args) throws Exception {
+    Process process = start(args);
     List<String> lines =
         new String(process.getInputStream().readAllBytes(), UTF_8).lines().toList();
     assertThat(lines).as("Java replaces the shell").startsWith(Long.toString(process.pid()));
