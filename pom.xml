@@ -64,55 +64,55 @@
     <previous.version>0.3.0</previous.version>
 
     <!-- Main libraries. docs/decisions.md explains the choices. -->
+    <!-- The latest version that we could get of all its modules. -->
     <vertx.version>5.2.3</vertx.version>
     <!-- Never below 5.7.0: earlier community releases have an unpatched remote vulnerability. -->
     <hazelcast.version>5.7.0</hazelcast.version>
     <!-- Netty's Java and native artifacts must have the same version. -->
-    <netty.version>4.2.21.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
     <jna.version>5.19.1</jna.version>
     <caffeine.version>3.3.1</caffeine.version>
     <jose4j.version>0.9.7</jose4j.version>
     <jctools.version>4.0.7</jctools.version>
-    <jackson.version>2.22.4</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <picocli.version>4.7.7</picocli.version>
-    <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
+    <sqlite-jdbc.version>3.55.0.0</sqlite-jdbc.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <xz.version>1.12</xz.version>
-    <micrometer.version>1.18.0</micrometer.version>
-    <slf4j.version>2.0.18</slf4j.version>
-    <logback.version>1.5.32</logback.version>
+    <xz.version>1.13</xz.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <logback.version>1.6.10</logback.version>
     <uplot.version>1.6.30</uplot.version>
-    <jspecify.version>1.0.0</jspecify.version>
+    <jspecify.version>1.0.1</jspecify.version>
     <fabric8.version>8.0.0</fabric8.version>
 
     <junit.version>6.1.3</junit.version>
     <jqwik.version>1.9.3</jqwik.version>
     <assertj.version>3.27.7</assertj.version>
-    <archunit.version>1.5.0</archunit.version>
-    <grpc.version>1.83.0</grpc.version>
+    <archunit.version>1.5.1</archunit.version>
+    <grpc.version>1.86.0</grpc.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <helm-java.version>0.0.21</helm-java.version>
-    <kubernetes-model.version>27.0.0</kubernetes-model.version>
-    <selenium.version>4.53.0</selenium.version>
-    <axe.version>4.11.1</axe.version>
+    <kubernetes-model.version>27.0.1</kubernetes-model.version>
+    <selenium.version>4.55.0</selenium.version>
+    <axe.version>4.14.1</axe.version>
     <jedis.version>8.0.2</jedis.version>
     <jmh.version>1.37</jmh.version>
     <jol.version>0.17</jol.version>
 
     <!-- Only in detector/bench and chaos-tests/adapters: other detectors to compare against. -->
-    <pekko.version>1.7.0</pekko.version>
-    <jgroups.version>5.5.7.Final</jgroups.version>
+    <pekko.version>1.7.1</pekko.version>
+    <jgroups.version>5.5.9.Final</jgroups.version>
     <scalecube.version>2.7.10</scalecube.version>
-    <cassandra.version>5.0.6</cassandra.version>
+    <cassandra.version>5.0.9</cassandra.version>
     <!-- Dependencies of Cassandra's detector. -->
     <semver4j.version>3.1.0</semver4j.version>
-    <guava.version>33.7.2-jre</guava.version>
+    <guava.version>33.8.0-jre</guava.version>
 
     <nullaway.version>0.14.4</nullaway.version>
-    <!-- The latest versions that run on JDK 17. -->
-    <errorprone.version>2.42.0</errorprone.version>
-    <google-java-format.version>1.28.0</google-java-format.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <google-java-format.version>2.0.0</google-java-format.version>
 
     <!-- Hazelcast needs these. Netty, SQLite and the datagram sockets need the last one. -->
     <jvm.opens>--add-modules java.se --add-exports java.base/jdk.internal.ref=ALL-UNNAMED --add-opens java.base/java.lang=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED --add-opens java.management/sun.management=ALL-UNNAMED --add-opens jdk.management/com.sun.management.internal=ALL-UNNAMED --enable-native-access=ALL-UNNAMED</jvm.opens>
@@ -256,12 +256,12 @@
       <dependency>
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
-        <version>2.14.0</version>
+        <version>2.15.0</version>
       </dependency>
       <dependency>
         <groupId>com.google.protobuf</groupId>
         <artifactId>protobuf-java</artifactId>
-        <version>3.25.9</version>
+        <version>4.37.1</version>
       </dependency>
       <dependency>
         <groupId>io.grpc</groupId>
@@ -525,22 +525,22 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.5.0</version>
+          <version>3.5.1</version>
           <configuration>
             <archive>
               <manifest>
@@ -555,7 +555,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.15.0</version>
+          <version>3.16.0</version>
           <configuration>
             <showWarnings>true</showWarnings>
             <parameters>true</parameters>
@@ -603,7 +603,7 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
           <!-- Earlier versions report nothing when @BeforeAll skips a class. -->
-          <version>3.6.0</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>${tests.jvm} ${surefire.jvm}</argLine>
             <!-- Some tests read the operating system's error messages. -->
@@ -751,7 +751,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.2</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>house-rules</id>
@@ -784,7 +784,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.0.0</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <googleJavaFormat>
@@ -835,7 +835,7 @@
           </plugin>
           <plugin>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <configuration>
               <skipSource>${module.internal}</skipSource>
             </configuration>
@@ -893,7 +893,7 @@
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>flatten-maven-plugin</artifactId>
-            <version>1.8.0</version>
+            <version>1.10.2</version>
             <configuration>
               <skip>${module.internal}</skip>
               <flattenMode>ossrh</flattenMode>
@@ -913,7 +913,7 @@
           <plugin>
             <groupId>com.github.siom79.japicmp</groupId>
             <artifactId>japicmp-maven-plugin</artifactId>
-            <version>0.27.0</version>
+            <version>1.1.0</version>
             <configuration>
               <skip>${module.internal}</skip>
               <oldVersion>

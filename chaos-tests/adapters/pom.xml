@@ -17,7 +17,7 @@
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- ScaleCube's Reactor Netty is built for 4.1. -->
-    <netty.version>4.1.141.Final</netty.version>
+    <netty.version>4.1.142.Final</netty.version>
     <cyclonedx.skip>true</cyclonedx.skip>
   </properties>
   <dependencies>

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.FieldSource;
  */
 @Execution(ExecutionMode.CONCURRENT)
 class StarterIT {
-  static final List<String> BOOTS = List.of("3.5.16", "4.2.0");
+  static final List<String> BOOTS = List.of("3.5.16", "4.2.1");
   private static final String BIN = System.getProperty("java.home") + "/bin/";
   private static final String SOURCES = "src/test/application/";
   private static final List<Process> PROCESSES = new CopyOnWriteArrayList<>();
