@@ -70,7 +70,6 @@
     <hazelcast.version>5.7.0</hazelcast.version>
     <!-- Netty's Java and native artifacts must have the same version. -->
     <netty.version>4.2.22.Final</netty.version>
-    <jna.version>5.19.1</jna.version>
     <caffeine.version>3.3.1</caffeine.version>
     <jose4j.version>0.9.7</jose4j.version>
     <jctools.version>4.0.7</jctools.version>
@@ -215,11 +214,6 @@
         <groupId>com.hazelcast</groupId>
         <artifactId>hazelcast</artifactId>
         <version>${hazelcast.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>net.java.dev.jna</groupId>
-        <artifactId>jna</artifactId>
-        <version>${jna.version}</version>
       </dependency>
       <dependency>
         <groupId>io.netty</groupId>
@@ -669,18 +663,6 @@
           <configuration>
             <createDependencyReducedPom>false</createDependencyReducedPom>
             <filters>
-              <filter>
-                <!-- Of the native libraries for two dozen platforms, only two Linux ones are needed. -->
-                <artifact>net.java.dev.jna:jna</artifact>
-                <includes>
-                  <include>com/sun/jna/*</include>
-                  <include>com/sun/jna/internal/**</include>
-                  <include>com/sun/jna/ptr/**</include>
-                  <include>com/sun/jna/win32/**</include>
-                  <include>com/sun/jna/linux-x86-64/**</include>
-                  <include>com/sun/jna/linux-aarch64/**</include>
-                </includes>
-              </filter>
               <!-- These three would overwrite the description of a library that is in the jar too. -->
               <filter>
                 <artifact>com.hazelcast:hazelcast</artifact>

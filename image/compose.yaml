@@ -4,7 +4,7 @@ name: phial
 x-common: &common
   image: ${IMAGE:-phial:0.3.0}
   read_only: true
-  tmpfs: ["/tmp:exec,mode=1777"] # Netty, JNA and SQLite unpack their native libraries there
+  tmpfs: ["/tmp:exec,mode=1777"] # Netty and SQLite unpack their native libraries there
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
 

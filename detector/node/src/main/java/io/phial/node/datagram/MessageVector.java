@@ -14,7 +14,6 @@ import java.nio.ByteOrder;
  * Not thread-safe.
  */
 final class MessageVector {
-  private static final int NO_SOCKET = -1;
   private static final int HEADER = 64;
   private static final int NAME_AT = 0;
   private static final int NAME_BYTES_AT = 8;
@@ -31,6 +30,7 @@ final class MessageVector {
   private static final int NAME = 32;
   private static final int INET6 = 10;
 
+  private final SocketCalls calls = new SocketCalls();
   private final int capacity;
   private final int dataBytes;
   private final ByteBuffer memory;
@@ -60,17 +60,6 @@ final class MessageVector {
     }
   }
 
-  /**
-   * Returns true if both system calls are allowed, in which case they fail with EBADF for an
-   * invalid socket. A sandbox may block them, and the port would then receive nothing.
-   */
-  boolean isAllowed() {
-    return receive(NO_SOCKET) < 0
-        && SocketCalls.lastError() == SocketCalls.NOT_OPEN
-        && SocketCalls.sendmmsg(NO_SOCKET, address, 1, SocketCalls.DONT_WAIT) < 0
-        && SocketCalls.lastError() == SocketCalls.NOT_OPEN;
-  }
-
   private int partOf(int message) {
     return parts + message * PART;
   }
@@ -86,15 +75,14 @@ final class MessageVector {
   /**
    * Reads a batch from a socket.
    *
-   * @return the number of datagrams, or -1 on error; see {@link SocketCalls#lastError}
+   * @return the number of datagrams, or the negated {@code errno}
    */
   int receive(int socket) {
     for (int i = 0; i < count; i++) {
       // The kernel overwrote this with the length of the sender's address.
       memory.putInt(i * HEADER + NAME_BYTES_AT, NAME_BYTES);
     }
-    int received =
-        SocketCalls.recvmmsg(socket, address, capacity, SocketCalls.DONT_WAIT, /* timeout= */ 0);
+    int received = calls.receive(socket, address, capacity);
     count = Math.max(0, received);
     return received;
   }
@@ -143,10 +131,10 @@ final class MessageVector {
     int done = 0;
     while (done < count) {
       long from = address + (long) done * HEADER;
-      int sent = SocketCalls.sendmmsg(socket, from, count - done, SocketCalls.DONT_WAIT);
+      int sent = calls.send(socket, from, count - done);
       if (sent > 0) {
         done += sent;
-      } else if (SocketCalls.lastError() == SocketCalls.AGAIN) {
+      } else if (sent == SocketCalls.AGAIN) {
         told.onUnsent(count - done);
         break;
       } else {

@@ -175,9 +175,8 @@ final class NativeDatagramPort implements DatagramPort {
         }
         total += Math.max(0, count);
       } while (count == BATCH && total < READS_PER_TURN);
-      int error = count < 0 ? SocketCalls.lastError() : SocketCalls.AGAIN;
-      if (error != SocketCalls.AGAIN) {
-        receiver.onError(new IOException("recvmmsg: errno " + error));
+      if (count < 0 && count != SocketCalls.AGAIN) {
+        receiver.onError(new IOException("recvmmsg: errno " + -count));
       }
     } catch (Throwable e) {
       // A bug in the node must not stop the event loop or leave the socket unread.
