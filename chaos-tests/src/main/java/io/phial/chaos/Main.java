@@ -63,15 +63,14 @@ public final class Main {
   public static CommandLine commandLine() {
     CommandLine line = new CommandLine(new Main()).setCaseInsensitiveEnumValuesAllowed(true);
     // Without a subcommand there is nothing to do, which is bad usage.
-    line.setExecutionStrategy(
-        parsed -> {
-          if (parsed.subcommand() == null
-              && !parsed.isUsageHelpRequested()
-              && !parsed.isVersionHelpRequested()) {
-            throw new ParameterException(line, "a command is missing");
-          }
-          return new CommandLine.RunLast().execute(parsed);
-        });
+    line.setExecutionStrategy(parsed -> {
+      if (parsed.subcommand() == null
+          && !parsed.isUsageHelpRequested()
+          && !parsed.isVersionHelpRequested()) {
+        throw new ParameterException(line, "a command is missing");
+      }
+      return new CommandLine.RunLast().execute(parsed);
+    });
     return line;
   }
 }

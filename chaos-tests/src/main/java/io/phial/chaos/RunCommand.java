@@ -130,11 +130,10 @@ final class RunCommand implements Callable<Integer> {
     }
     scenario
         .expect()
-        .forEach(
-            (key, bound) -> {
-              String unit = key.equals("recoveredWithin") ? "s" : "";
-              report.add(name, new Measurement(key, "<=", bound, unit, measure(key, run)));
-            });
+        .forEach((key, bound) -> {
+          String unit = key.equals("recoveredWithin") ? "s" : "";
+          report.add(name, new Measurement(key, "<=", bound, unit, measure(key, run)));
+        });
   }
 
   private static double measure(String expectation, Playback run) {

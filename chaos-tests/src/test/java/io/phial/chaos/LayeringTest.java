@@ -28,15 +28,13 @@ class LayeringTest {
     // The shaded jars repeat each other's classes, and the rules need no library's classes.
     Set<String> seen = new HashSet<>();
     classes =
-        ArchConfiguration.withThreadLocalScope(
-            configuration -> {
-              configuration.setResolveMissingDependenciesFromClassPath(false);
-              return new ClassFileImporter()
-                  .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-                  .withImportOption(
-                      file -> seen.add(file.asURI().toString().replaceFirst("^.*!/", "")))
-                  .importPackages("io.phial");
-            });
+        ArchConfiguration.withThreadLocalScope(configuration -> {
+          configuration.setResolveMissingDependenciesFromClassPath(false);
+          return new ClassFileImporter()
+              .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+              .withImportOption(file -> seen.add(file.asURI().toString().replaceFirst("^.*!/", "")))
+              .importPackages("io.phial");
+        });
   }
 
   @Test
@@ -134,11 +132,10 @@ class LayeringTest {
   @Test
   void shouldLeaveNoClassOutsideTheModules() {
     assertThat(classes)
-        .allMatch(
-            c ->
-                c.getPackageName()
-                    .matches(
-                        "io\\.phial(\\.(phi|common|protocol|membership|core|client|spring|agent|node|harness|demo|chaos|testkit).*)?"));
+        .allMatch(c ->
+            c.getPackageName()
+                .matches(
+                    "io\\.phial(\\.(phi|common|protocol|membership|core|client|spring|agent|node|harness|demo|chaos|testkit).*)?"));
   }
 
   @Test

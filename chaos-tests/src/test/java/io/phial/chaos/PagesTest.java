@@ -88,12 +88,11 @@ class PagesTest {
     String page = Files.readString(Path.of("../docs/architecture.md"));
     assertThat(Pattern.compile("`([A-Z][a-z]\\w*)\\.?(\\w*)`").matcher(page).results())
         .isNotEmpty()
-        .allSatisfy(
-            name ->
-                assertThat(sources)
-                    .as(name.group())
-                    .filteredOn(file -> file.endsWith(name.group(1) + ".java"))
-                    .anySatisfy(file -> assertThat(file).content(UTF_8).contains(name.group(2))));
+        .allSatisfy(name ->
+            assertThat(sources)
+                .as(name.group())
+                .filteredOn(file -> file.endsWith(name.group(1) + ".java"))
+                .anySatisfy(file -> assertThat(file).content(UTF_8).contains(name.group(2))));
   }
 
   private static List<String> anchors(Path page) throws IOException {

@@ -22,11 +22,10 @@ public final class Skipped {
   public static void main(String[] args) throws Exception {
     var skipped = byReason(Path.of(args[0]), ManagementFactory.getRuntimeMXBean().getStartTime());
     System.out.println(skipped.isEmpty() ? "No test was skipped." : "Skipped tests:");
-    skipped.forEach(
-        (reason, tests) ->
-            System.out.print(
-                reason.indent(2)
-                    + String.join(", ", tests).replaceAll("(.{80,}?,) ", "$1\n").indent(6)));
+    skipped.forEach((reason, tests) ->
+        System.out.print(
+            reason.indent(2)
+                + String.join(", ", tests).replaceAll("(.{80,}?,) ", "$1\n").indent(6)));
   }
 
   static Map<String, Set<String>> byReason(Path root, long sinceMillis) throws Exception {

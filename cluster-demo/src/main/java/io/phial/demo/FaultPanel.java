@@ -119,25 +119,24 @@ final class FaultPanel {
 
   /** Brings a process into a state, starting it if necessary. Never blocks. */
   void signal(String id, State wanted, Callable<ChildProcess> start) {
-    signals.execute(
-        () -> {
-          try {
-            ChildProcess process = processes.get(id);
-            if (process == null || !process.isRunning()) {
-              if (wanted == State.RUNNING) {
-                processes.put(id, start.call());
-              }
-            } else if (wanted == State.KILLED) {
-              process.end(Duration.ZERO);
-            } else if (wanted == State.FROZEN) {
-              process.pause();
-            } else if (process.isPaused()) {
-              process.resume();
-            }
-          } catch (Exception e) {
-            System.err.println("phial-demo: " + id + " is not " + wanted + ": " + e.getMessage());
+    signals.execute(() -> {
+      try {
+        ChildProcess process = processes.get(id);
+        if (process == null || !process.isRunning()) {
+          if (wanted == State.RUNNING) {
+            processes.put(id, start.call());
           }
-        });
+        } else if (wanted == State.KILLED) {
+          process.end(Duration.ZERO);
+        } else if (wanted == State.FROZEN) {
+          process.pause();
+        } else if (process.isPaused()) {
+          process.resume();
+        }
+      } catch (Exception e) {
+        System.err.println("phial-demo: " + id + " is not " + wanted + ": " + e.getMessage());
+      }
+    });
   }
 
   private void restartStorming() {

@@ -100,14 +100,13 @@ final class Faults {
 
   synchronized List<Row> rows(long nowMillis) {
     List<Row> rows = new ArrayList<>();
-    endMillis.forEach(
-        (f, end) ->
-            rows.add(
-                new Row(
-                    f.kind(),
-                    f.target(),
-                    Math.max(0, end - nowMillis),
-                    end == NEVER ? 0 : f.kind().millis())));
+    endMillis.forEach((f, end) ->
+        rows.add(
+            new Row(
+                f.kind(),
+                f.target(),
+                Math.max(0, end - nowMillis),
+                end == NEVER ? 0 : f.kind().millis())));
     return rows;
   }
 }

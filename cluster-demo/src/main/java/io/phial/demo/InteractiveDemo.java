@@ -71,12 +71,11 @@ final class InteractiveDemo {
 
   /** After Ctrl-C, nothing may start or freeze a process. */
   private void signal(Runnable work) {
-    signals.execute(
-        () -> {
-          if (!stopping) {
-            work.run();
-          }
-        });
+    signals.execute(() -> {
+      if (!stopping) {
+        work.run();
+      }
+    });
   }
 
   private void openPage(int port) {

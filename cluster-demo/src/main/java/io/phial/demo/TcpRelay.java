@@ -42,14 +42,13 @@ final class TcpRelay {
   /** The node was heard from, so the port should be open. Never blocks. */
   void onNodeHeard() {
     if (listener == null && opening.compareAndSet(false, true)) {
-      inThread(
-          () -> {
-            try {
-              mirror();
-            } finally {
-              opening.set(false);
-            }
-          });
+      inThread(() -> {
+        try {
+          mirror();
+        } finally {
+          opening.set(false);
+        }
+      });
     }
   }
 

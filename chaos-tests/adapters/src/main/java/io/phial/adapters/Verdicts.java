@@ -30,11 +30,10 @@ final class Verdicts {
     printed.keySet().forEach(name -> states.put(name, "dead"));
     suspect.forEach(name -> states.put(name, "suspect"));
     alive.forEach(name -> states.put(name, "alive"));
-    states.forEach(
-        (name, state) -> {
-          if (!state.equals(printed.put(name, state))) {
-            out.println("{\"member\":\"" + name + "\",\"state\":\"" + state + "\"}");
-          }
-        });
+    states.forEach((name, state) -> {
+      if (!state.equals(printed.put(name, state))) {
+        out.println("{\"member\":\"" + name + "\",\"state\":\"" + state + "\"}");
+      }
+    });
   }
 }

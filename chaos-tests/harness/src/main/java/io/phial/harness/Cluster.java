@@ -133,9 +133,8 @@ public final class Cluster implements AutoCloseable {
     return members.stream()
         .filter(member -> member.name().equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException("member must be one of " + members + ", was " + name));
+        .orElseThrow(() ->
+            new IllegalArgumentException("member must be one of " + members + ", was " + name));
   }
 
   /** Returns the faults and verdicts so far. */

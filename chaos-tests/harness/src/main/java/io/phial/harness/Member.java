@@ -127,11 +127,10 @@ public final class Member {
       throw new IllegalStateException("startContainer needs Isolation.CONTAINERS");
     }
     List<Path> files = clock == null ? List.of() : List.of(clock.library(), clock.file());
-    Tool.perform(
-        () -> {
-          container = Container.open(this, cluster.warden());
-          command = container.create(image, args, withClock(environment), files);
-        });
+    Tool.perform(() -> {
+      container = Container.open(this, cluster.warden());
+      command = container.create(image, args, withClock(environment), files);
+    });
     launch();
   }
 

@@ -123,20 +123,19 @@ public final class Timeline {
       throw new IllegalStateException("no member has reported another as alive");
     }
     List<Mistake> mistakes = new ArrayList<>();
-    changes.forEach(
-        (pair, all) -> {
-          List<Fault> hiding =
-              faults.stream().filter(f -> f.hides(pair.observer(), pair.subject())).toList();
-          for (int i = 0; i < all.size(); i++) {
-            long fromNanos = all.get(i).atNanos();
-            if (all.get(i).opinion() == Opinion.SUSPECTED
-                && hiding.stream().noneMatch(fault -> covers(fault, fromNanos))) {
-              long untilNanos = i + 1 < all.size() ? all.get(i + 1).atNanos() : System.nanoTime();
-              Duration duration = untilFault(hiding, fromNanos, untilNanos);
-              mistakes.add(new Mistake(pair.observer(), pair.subject(), duration));
-            }
-          }
-        });
+    changes.forEach((pair, all) -> {
+      List<Fault> hiding =
+          faults.stream().filter(f -> f.hides(pair.observer(), pair.subject())).toList();
+      for (int i = 0; i < all.size(); i++) {
+        long fromNanos = all.get(i).atNanos();
+        if (all.get(i).opinion() == Opinion.SUSPECTED
+            && hiding.stream().noneMatch(fault -> covers(fault, fromNanos))) {
+          long untilNanos = i + 1 < all.size() ? all.get(i + 1).atNanos() : System.nanoTime();
+          Duration duration = untilFault(hiding, fromNanos, untilNanos);
+          mistakes.add(new Mistake(pair.observer(), pair.subject(), duration));
+        }
+      }
+    });
     return mistakes;
   }
 
@@ -177,11 +176,10 @@ public final class Timeline {
         events.add(event(fault.endNanos(), Event.Kind.HEALED, fault, "healed: " + fault));
       }
     }
-    changes.forEach(
-        (pair, all) ->
-            all.stream()
-                .filter(one -> one.opinion() != Opinion.UNKNOWN)
-                .forEach(one -> events.add(event(pair, one))));
+    changes.forEach((pair, all) ->
+        all.stream()
+            .filter(one -> one.opinion() != Opinion.UNKNOWN)
+            .forEach(one -> events.add(event(pair, one))));
     events.sort(Comparator.comparingLong(Event::atMillis));
     return events;
   }

@@ -46,9 +46,7 @@ public final class AgentRules {
   private static boolean isBeyondPartition(History history, Event event) {
     return event.isPartial()
         && history.outages(event.atMillis() - Story.INTERVAL_MILLIS, event.atMillis()).stream()
-            .anyMatch(
-                it ->
-                    it.is(Kind.PARTITION)
-                        || (it.is(Kind.CUT) && it.extent() != History.Extent.SINGLE));
+            .anyMatch(it ->
+                it.is(Kind.PARTITION) || (it.is(Kind.CUT) && it.extent() != History.Extent.SINGLE));
   }
 }

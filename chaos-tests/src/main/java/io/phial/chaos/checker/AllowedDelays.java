@@ -153,30 +153,27 @@ final class AllowedDelays {
     List<String> registered =
         history.ids().stream()
             .filter(id -> !history.acts(id).get(0).step().timing().isJob())
-            .filter(
-                id ->
-                    history.events(id).stream()
-                        .filter(it -> it.atMillis() < atMillis)
-                        .reduce((a, b) -> b)
-                        .filter(it -> !it.is("DEAD") && !it.is("LEFT"))
-                        .isPresent())
+            .filter(id ->
+                history.events(id).stream()
+                    .filter(it -> it.atMillis() < atMillis)
+                    .reduce((a, b) -> b)
+                    .filter(it -> !it.is("DEAD") && !it.is("LEFT"))
+                    .isPresent())
             .toList();
     long unheard =
         registered.stream()
-            .filter(
-                id ->
-                    history.beats(id).stream()
-                        .map(it -> atMillis - it.answeredMillis())
-                        .noneMatch(age -> age > 0 && age <= TOGETHER_MILLIS))
+            .filter(id ->
+                history.beats(id).stream()
+                    .map(it -> atMillis - it.answeredMillis())
+                    .noneMatch(age -> age > 0 && age <= TOGETHER_MILLIS))
             .count();
     return unheard >= MASS_FAILURE_MIN && 2 * unheard > registered.size();
   }
 
   private static long beating(List<List<Act>> clients, long atMillis) {
     return clients.stream()
-        .flatMap(
-            acts ->
-                acts.stream().filter(a -> a.beginMillis() < atMillis).reduce((a, b) -> b).stream())
+        .flatMap(acts ->
+            acts.stream().filter(a -> a.beginMillis() < atMillis).reduce((a, b) -> b).stream())
         .filter(act -> act.action().isBeating())
         .count();
   }

@@ -96,11 +96,10 @@ final class AllowedLosses {
   static boolean isWronglyDated(History history, long fromMillis, long untilMillis) {
     return history.outages(0, untilMillis).stream()
         .filter(it -> it.fault().kind().isOfClock())
-        .filter(
-            it ->
-                it.fault().isOfAllNodes()
-                    || history.snapshots().size() < 3
-                    || history.outages(it.beginMillis(), it.endMillis()).size() > 1)
+        .filter(it ->
+            it.fault().isOfAllNodes()
+                || history.snapshots().size() < 3
+                || history.outages(it.beginMillis(), it.endMillis()).size() > 1)
         // Nodes that cannot compare their clocks keep the time that they have agreed on.
         .flatMap(it -> history.outages(it.beginMillis(), it.endMillis()).stream())
         // They try again once a second.
@@ -124,19 +123,14 @@ final class AllowedLosses {
               .reduce(endMillis, Math::min);
       history.outages(dead.atMillis(), untilMillis).stream()
           .filter(it -> it.fault().kind() == NodeFault.Kind.PARTITION)
-          .filter(
-              it ->
-                  (dead.is("DEAD") && it.beginMillis() <= dead.atMillis())
-                      ? dead.isPartial()
-                          || Story.isWithMinority(id)
-                          || hasLeftBefore(history, id, it)
-                      : Story.isWithMinority(id)
-                          ? restartsBehind(history, it)
-                          : hasLeftBefore(history, id, it))
-          .map(
-              it ->
-                  new ExpectedAlerts.Period(
-                      it.beginMillis(), Math.min(untilMillis, it.endMillis())))
+          .filter(it ->
+              (dead.is("DEAD") && it.beginMillis() <= dead.atMillis())
+                  ? dead.isPartial() || Story.isWithMinority(id) || hasLeftBefore(history, id, it)
+                  : Story.isWithMinority(id)
+                      ? restartsBehind(history, it)
+                      : hasLeftBefore(history, id, it))
+          .map(it ->
+              new ExpectedAlerts.Period(it.beginMillis(), Math.min(untilMillis, it.endMillis())))
           .forEach(periods::add);
     }
     return periods;
@@ -154,16 +148,15 @@ final class AllowedLosses {
   static boolean hasLeftBefore(History history, String id, History.Outage partition) {
     return history.outages(partition.beginMillis(), partition.beginMillis()).stream()
         .map(History.Outage::fault)
-        .anyMatch(
-            it ->
-                Story.isWithMinority(id)
-                    ? (it.kind().isRestart()
-                            || it.kind() == NodeFault.Kind.FREEZE
-                            || it.kind() == NodeFault.Kind.PAUSES)
-                        && it.hits(partition.fault().node())
-                    : it.kind() == NodeFault.Kind.SHRINK
-                        ? partition.fault().hits(it.node())
-                        : it.kind().isStop() && !it.hits(partition.fault().node()));
+        .anyMatch(it ->
+            Story.isWithMinority(id)
+                ? (it.kind().isRestart()
+                        || it.kind() == NodeFault.Kind.FREEZE
+                        || it.kind() == NodeFault.Kind.PAUSES)
+                    && it.hits(partition.fault().node())
+                : it.kind() == NodeFault.Kind.SHRINK
+                    ? partition.fault().hits(it.node())
+                    : it.kind().isStop() && !it.hits(partition.fault().node()));
   }
 
   /** True if the owner may have been away at a start, and the node that saved it went down too. */
@@ -171,11 +164,10 @@ final class AllowedLosses {
     return history.outages(start.beginMillis(), start.endMillis()).stream()
         .filter(away -> away.fault().kind().disruptsNodes() && !away.fault().hits(start.node()))
         .filter(away -> away.healedMillis() > start.beginMillis())
-        .flatMap(
-            away ->
-                history
-                    .outages(start.endMillis(), away.healedMillis() + AllowedDelays.RETURN_MILLIS)
-                    .stream())
+        .flatMap(away ->
+            history
+                .outages(start.endMillis(), away.healedMillis() + AllowedDelays.RETURN_MILLIS)
+                .stream())
         .filter(down -> down.fault().kind().isRestart() && down.fault().hits(start.node()))
         .anyMatch(down -> down.healedMillis() > start.endMillis());
   }
@@ -191,23 +183,21 @@ final class AllowedLosses {
   static Stream<History.Outage> restartsByWrongClock(History history, Act act, int direction) {
     return history.outages(act.beginMillis(), Long.MAX_VALUE).stream()
         // A job may be overdue after any jump of the clock over its time.
-        .filter(
-            it ->
-                it.isRestartOfAll()
-                    || (direction > 0 && act.step().timing().isJob() && it.disruptsNodes()))
-        .filter(
-            restart -> {
-              long fromMillis = restart.beginMillis() - UNSAVED_MILLIS;
-              // The errors of several restarts add up.
-              long stepsMillis =
-                  clockFaults(history, act.beginMillis(), restart)
-                      .mapToLong(it -> Math.abs(it.fault().stepMillis()))
-                      .sum();
-              return clockFaults(history, fromMillis, restart)
-                      .anyMatch(it -> mayStep(it, direction, fromMillis, restart.endMillis()))
-                  && (direction < 0
-                      || history.overMillis() + stepsMillis >= act.step().silenceMillis() / 2);
-            });
+        .filter(it ->
+            it.isRestartOfAll()
+                || (direction > 0 && act.step().timing().isJob() && it.disruptsNodes()))
+        .filter(restart -> {
+          long fromMillis = restart.beginMillis() - UNSAVED_MILLIS;
+          // The errors of several restarts add up.
+          long stepsMillis =
+              clockFaults(history, act.beginMillis(), restart)
+                  .mapToLong(it -> Math.abs(it.fault().stepMillis()))
+                  .sum();
+          return clockFaults(history, fromMillis, restart)
+                  .anyMatch(it -> mayStep(it, direction, fromMillis, restart.endMillis()))
+              && (direction < 0
+                  || history.overMillis() + stepsMillis >= act.step().silenceMillis() / 2);
+        });
   }
 
   private static Stream<History.Outage> clockFaults(
@@ -241,10 +231,9 @@ final class AllowedLosses {
     List<History.Outage> faults = history.outages(writtenMillis, neededMillis);
     long copiedMillis =
         faults.stream()
-            .filter(
-                it ->
-                    it.is(NodeFault.Kind.STORE_AWAY)
-                        && it.beginMillis() <= writtenMillis + UNSAVED_MILLIS)
+            .filter(it ->
+                it.is(NodeFault.Kind.STORE_AWAY)
+                    && it.beginMillis() <= writtenMillis + UNSAVED_MILLIS)
             .mapToLong(it -> it.healedMillis() + AllowedDelays.RETURN_MILLIS)
             .max()
             .orElse(Long.MIN_VALUE);

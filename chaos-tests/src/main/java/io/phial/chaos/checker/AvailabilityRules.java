@@ -243,10 +243,8 @@ final class AvailabilityRules {
         || history.isLossy()
         || wasListedAnew(site, phase)
         || AllowedLosses.deadBeyondPartition(history, site.id(), endMillis).stream()
-            .anyMatch(
-                it ->
-                    it.fromMillis() < phase.untilMillis()
-                        && it.untilMillis() > phase.fromMillis())) {
+            .anyMatch(it ->
+                it.fromMillis() < phase.untilMillis() && it.untilMillis() > phase.fromMillis())) {
       return;
     }
     long interval = site.intervalMillis();
@@ -272,11 +270,10 @@ final class AvailabilityRules {
   /** The newest failed checks are in the site's state, which a node that lacks it replaces. */
   private boolean wasListedAnew(Site site, Site.Phase phase) {
     return history.events(site.id()).stream()
-        .anyMatch(
-            it ->
-                it.isPartial()
-                    && it.atMillis() > phase.fromMillis()
-                    && it.reason().matches("registered .*|passed its first check"));
+        .anyMatch(it ->
+            it.isPartial()
+                && it.atMillis() > phase.fromMillis()
+                && it.reason().matches("registered .*|passed its first check"));
   }
 
   private void checkIncidents() throws IOException, InterruptedException {

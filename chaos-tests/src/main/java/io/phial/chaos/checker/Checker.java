@@ -480,11 +480,9 @@ public final class Checker {
   private boolean triesUnreachableNodes(Act move) {
     return move.endMillis() > deadlines.earliestMillis(move)
         && history.outages(move.beginMillis(), move.beginMillis()).stream()
-            .anyMatch(
-                it ->
-                    it.is(NodeFault.Kind.SHRINK)
-                        || (it.is(NodeFault.Kind.PARTITION)
-                            && it.healedMillis() > move.beginMillis()));
+            .anyMatch(it ->
+                it.is(NodeFault.Kind.SHRINK)
+                    || (it.is(NodeFault.Kind.PARTITION) && it.healedMillis() > move.beginMillis()));
   }
 
   /** The next full minute may come at once, all the more if a clock steps. */
@@ -609,13 +607,12 @@ public final class Checker {
   private Optional<Outage> faultThatHid(Event event) {
     Act act = actAt(event.atMillis());
     return partitionThatHid(event)
-        .or(
-            () ->
-                AllowedLosses.hidesOnlyCopy(history, act.endMillis(), event.atMillis())
-                    .or(() -> partitionBeforeCopy(act, event))
-                    .or(() -> unmergedPartition(act, event))
-                    .or(() -> storeAwayBeforeMerge(act, event))
-                    .filter(it -> event.is(DEAD) && event.isPartial() && mustHold(act)));
+        .or(() ->
+            AllowedLosses.hidesOnlyCopy(history, act.endMillis(), event.atMillis())
+                .or(() -> partitionBeforeCopy(act, event))
+                .or(() -> unmergedPartition(act, event))
+                .or(() -> storeAwayBeforeMerge(act, event))
+                .filter(it -> event.is(DEAD) && event.isPartial() && mustHold(act)));
   }
 
   /** Returns the partition between the judge of an event and the only disk that had a report. */
@@ -632,13 +629,10 @@ public final class Checker {
         !between(report.beginMillis(), report.endMillis() + 1, Event::isPartial).isEmpty();
     return history.outages(event.atMillis(), event.atMillis()).stream()
         .filter(it -> it.is(NodeFault.Kind.STORE_AWAY) && wasConfirmedAlone)
-        .filter(
-            it ->
-                history.outages(report.endMillis(), report.endMillis()).stream()
-                    .anyMatch(
-                        earlier ->
-                            earlier.endMillis() >= it.beginMillis()
-                                && event.isBy(earlier.fault().node())))
+        .filter(it ->
+            history.outages(report.endMillis(), report.endMillis()).stream()
+                .anyMatch(earlier ->
+                    earlier.endMillis() >= it.beginMillis() && event.isBy(earlier.fault().node())))
         .findFirst();
   }
 
@@ -671,11 +665,10 @@ public final class Checker {
     // Once the nodes are together again, the client's next report may be an interval away.
     long allowedMillis = actAt(atMillis).step().timing().intervalMillis();
     return history.outages(atMillis - allowedMillis, atMillis).stream()
-        .filter(
-            it ->
-                (event.is(SUSPECT) || event.is(DEAD))
-                    && liesBetween(it, event)
-                    && (event.isPartial() || AllowedLosses.hasLeftBefore(history, id, it)))
+        .filter(it ->
+            (event.is(SUSPECT) || event.is(DEAD))
+                && liesBetween(it, event)
+                && (event.isPartial() || AllowedLosses.hasLeftBefore(history, id, it)))
         .findFirst();
   }
 
@@ -730,18 +723,16 @@ public final class Checker {
     return isJob()
         && history.outages(run.beginMillis(), run.endMillis()).stream()
             .filter(it -> it.is(NodeFault.Kind.PARTITION) || it.extent() != History.Extent.SINGLE)
-            .anyMatch(
-                it ->
-                    acts.stream()
-                        .filter(act -> act.action() == Action.FAILURE)
-                        .filter(act -> act.beginMillis() < run.beginMillis())
-                        .filter(
-                            act ->
-                                it.is(NodeFault.Kind.PARTITION)
-                                    || !act.isAcknowledged()
-                                    || act.node() != run.node()
-                                    || it.healedMillis() <= run.endMillis())
-                        .anyMatch(act -> it.overlaps(act.beginMillis(), act.endMillis())));
+            .anyMatch(it ->
+                acts.stream()
+                    .filter(act -> act.action() == Action.FAILURE)
+                    .filter(act -> act.beginMillis() < run.beginMillis())
+                    .filter(act ->
+                        it.is(NodeFault.Kind.PARTITION)
+                            || !act.isAcknowledged()
+                            || act.node() != run.node()
+                            || it.healedMillis() <= run.endMillis())
+                    .anyMatch(act -> it.overlaps(act.beginMillis(), act.endMillis())));
   }
 
   /** Checks that a verdict which was true ends when the client beats again. */

@@ -107,12 +107,11 @@ final class DurabilityRules {
         && call.verb() != Verb.UNMUTE
         && history.outages(call.beginMillis(), call.endMillis()).stream()
             .filter(it -> it.fault().kind() == NodeFault.Kind.FULL_DISK)
-            .anyMatch(
-                it ->
-                    it.fault().isOfAllNodes()
-                        && !hasNewProcess(it.beginMillis(), call.endMillis())
-                        && call.beginMillis() > it.beginMillis() + FILL_MILLIS
-                        && call.endMillis() < it.beginMillis() + it.fault().lastsMillis());
+            .anyMatch(it ->
+                it.fault().isOfAllNodes()
+                    && !hasNewProcess(it.beginMillis(), call.endMillis())
+                    && call.beginMillis() > it.beginMillis() + FILL_MILLIS
+                    && call.endMillis() < it.beginMillis() + it.fault().lastsMillis());
   }
 
   /** A new process has room again, and so has the spare node. */

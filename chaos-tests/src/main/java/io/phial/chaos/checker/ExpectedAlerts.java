@@ -115,9 +115,8 @@ final class ExpectedAlerts {
    */
   List<Event> failedRuns() {
     return events.stream()
-        .filter(
-            event ->
-                isJob() && event.is(DEAD) && event.reason().contains(ClientLink.FAILURE_REASON))
+        .filter(event ->
+            isJob() && event.is(DEAD) && event.reason().contains(ClientLink.FAILURE_REASON))
         .toList();
   }
 
@@ -193,13 +192,11 @@ final class ExpectedAlerts {
         && events.stream()
             .filter(
                 e -> e.is(DEAD) && e.atMillis() <= untilMillis && truth.isTrue(DEAD, e.atMillis()))
-            .anyMatch(
-                death ->
-                    acts.stream()
-                        .filter(act -> act.action() == Action.JOB && act.isAcknowledged())
-                        .noneMatch(
-                            it ->
-                                it.endMillis() >= death.atMillis() && it.endMillis() < fromMillis));
+            .anyMatch(death ->
+                acts.stream()
+                    .filter(act -> act.action() == Action.JOB && act.isAcknowledged())
+                    .noneMatch(
+                        it -> it.endMillis() >= death.atMillis() && it.endMillis() < fromMillis));
   }
 
   /** True if the client must count for its group throughout a period. */

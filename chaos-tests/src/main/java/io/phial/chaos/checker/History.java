@@ -104,14 +104,9 @@ public final class History {
     static List<Outage> recovered(List<Outage> burst, int nodes, long endMillis) {
       return burst.stream()
           .sorted(Comparator.comparingLong(Outage::beginMillis))
-          .map(
-              it ->
-                  new Outage(
-                      it.fault,
-                      it.beginMillis,
-                      it.healedMillis,
-                      endMillis,
-                      it.extentIn(burst, nodes)))
+          .map(it ->
+              new Outage(
+                  it.fault, it.beginMillis, it.healedMillis, endMillis, it.extentIn(burst, nodes)))
           .toList();
     }
 
@@ -124,14 +119,11 @@ public final class History {
               .toList();
       boolean startsAlone =
           IntStream.rangeClosed(0, nodes)
-              .filter(
-                  node ->
-                      fault.hits(node) && (node < nodes ? fault.kind().isRestart() : is(Kind.JOIN)))
-              .anyMatch(
-                  node ->
-                      spared.stream()
-                          .allMatch(
-                              other -> burst.stream().anyMatch(it -> it.separates(node, other))));
+              .filter(node ->
+                  fault.hits(node) && (node < nodes ? fault.kind().isRestart() : is(Kind.JOIN)))
+              .anyMatch(node ->
+                  spared.stream()
+                      .allMatch(other -> burst.stream().anyMatch(it -> it.separates(node, other))));
       if (startsAlone) {
         return Extent.COLD_START;
       } else if (nodes >= 3

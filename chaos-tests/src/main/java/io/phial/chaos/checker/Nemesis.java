@@ -199,19 +199,17 @@ final class Nemesis {
    * The spare takes its disk with it. Like a careful operator, it waits until nobody needs that.
    */
   private void leaveOnceWhole(long calmSinceMillis, Runnable then) {
-    injector.askIfWhole(
-        isWhole -> {
-          long sinceMillis = active.size() > 1 ? backend.nowMillis() : calmSinceMillis;
-          if (active.size() == 1 && isWhole) {
-            spare.stop(then);
-          } else if (backend.nowMillis() - sinceMillis > RECOVERY_MILLIS) {
-            history.clusterFailed(
-                "not whole within " + RECOVERY_MILLIS / 1_000 + " s after a join");
-            spare.stop(then);
-          } else {
-            backend.later(POLL_MILLIS, () -> leaveOnceWhole(sinceMillis, then));
-          }
-        });
+    injector.askIfWhole(isWhole -> {
+      long sinceMillis = active.size() > 1 ? backend.nowMillis() : calmSinceMillis;
+      if (active.size() == 1 && isWhole) {
+        spare.stop(then);
+      } else if (backend.nowMillis() - sinceMillis > RECOVERY_MILLIS) {
+        history.clusterFailed("not whole within " + RECOVERY_MILLIS / 1_000 + " s after a join");
+        spare.stop(then);
+      } else {
+        backend.later(POLL_MILLIS, () -> leaveOnceWhole(sinceMillis, then));
+      }
+    });
   }
 
   private void startInTurn(List<Integer> order, long pauseMillis, Runnable then) {
@@ -236,12 +234,11 @@ final class Nemesis {
   private static void stopTogether(List<Node> nodes, Runnable then) {
     List<Node> running = new ArrayList<>(nodes);
     for (Node node : nodes) {
-      node.stop(
-          () -> {
-            if (running.remove(node) && running.isEmpty()) {
-              then.run();
-            }
-          });
+      node.stop(() -> {
+        if (running.remove(node) && running.isEmpty()) {
+          then.run();
+        }
+      });
     }
   }
 

@@ -30,11 +30,9 @@ final class PartialAnswerRules {
     checkAnswers(history).ifPresent(findings::add);
     for (String id : history.ids()) {
       history.events(id).stream()
-          .filter(
-              it ->
-                  it.isPartial()
-                      && !isExplained(
-                          history, heardMillis(history, id, it.atMillis()), it.atMillis()))
+          .filter(it ->
+              it.isPartial()
+                  && !isExplained(history, heardMillis(history, id, it.atMillis()), it.atMillis()))
           .findFirst()
           .map(it -> "a partial " + it.verdict() + " at " + seconds(it.atMillis()))
           .ifPresent(text -> findings.add(finding(id, text)));

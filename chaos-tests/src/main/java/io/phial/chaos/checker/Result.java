@@ -234,10 +234,8 @@ public record Result(
   private static String inOrder(Stream<Line> lines) {
     return lines
         .sorted(Comparator.comparingLong(Line::atMillis))
-        .map(
-            l ->
-                String.format(
-                    Locale.ROOT, "%11s  %-6s  %s\n", seconds(l.atMillis), l.source, l.what))
+        .map(l ->
+            String.format(Locale.ROOT, "%11s  %-6s  %s\n", seconds(l.atMillis), l.source, l.what))
         .collect(Collectors.joining());
   }
 

@@ -95,14 +95,13 @@ public record Script(
   public Script asRound(String suffix) {
     List<NodeFault> moved =
         faults.values().stream()
-            .map(
-                it ->
-                    new NodeFault(
-                        it.kind(),
-                        it.kind().isRestart() ? Math.max(1, it.node()) : it.node(),
-                        it.peer(),
-                        it.atMillis(),
-                        it.lastsMillis()))
+            .map(it ->
+                new NodeFault(
+                    it.kind(),
+                    it.kind().isRestart() ? Math.max(1, it.node()) : it.node(),
+                    it.peer(),
+                    it.atMillis(),
+                    it.lastsMillis()))
             .toList();
     return new Script(
         plan,

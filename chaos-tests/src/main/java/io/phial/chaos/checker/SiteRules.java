@@ -138,11 +138,10 @@ final class SiteRules {
 
   private static boolean has(Site site, Trouble trouble, long fromMillis, long untilMillis) {
     return site.phases().stream()
-        .anyMatch(
-            it ->
-                it.trouble() == trouble
-                    && it.fromMillis() <= untilMillis
-                    && it.untilMillis() >= fromMillis);
+        .anyMatch(it ->
+            it.trouble() == trouble
+                && it.fromMillis() <= untilMillis
+                && it.untilMillis() >= fromMillis);
   }
 
   /** True if some nodes could not reach a site at some time in a period. */

@@ -82,21 +82,20 @@ final class LibraryClaims {
       List<String> wrong = new CopyOnWriteArrayList<>();
       AtomicLong lastNanos = new AtomicLong();
       for (Membership member : members) {
-        member.listen(
-            event -> {
-              if (!event.member().isLive() && !event.member().id().equals("m1")) {
-                wrong.add(
-                    (System.nanoTime() - startedNanos) / 1_000_000
-                        + " ms: "
-                        + event.member().state()
-                        + ", "
-                        + event.member().reason());
-              } else if (!event.member().isLive()
-                  && event.previous() != null
-                  && event.previous().isLive()) {
-                lastNanos.accumulateAndGet(System.nanoTime(), Math::max);
-              }
-            });
+        member.listen(event -> {
+          if (!event.member().isLive() && !event.member().id().equals("m1")) {
+            wrong.add(
+                (System.nanoTime() - startedNanos) / 1_000_000
+                    + " ms: "
+                    + event.member().state()
+                    + ", "
+                    + event.member().reason());
+          } else if (!event.member().isLive()
+              && event.previous() != null
+              && event.previous().isLive()) {
+            lastNanos.accumulateAndGet(System.nanoTime(), Math::max);
+          }
+        });
       }
       assertTrue(
           Poll.until(LIMIT, () -> lines.get() >= size && allSee(members, size)), "no agreement");

@@ -107,15 +107,14 @@ final class SurvivorClaims {
   /** Returns the ids that the member lists as live, and keeps them up to date. */
   private static Set<String> start(Member member, String id, Member seed) throws Exception {
     Set<String> live = ConcurrentHashMap.newKeySet();
-    member.onOutput(
-        line -> {
-          JsonObject verdict = new JsonObject(line);
-          if (verdict.getString("state").equals("alive")) {
-            live.add(verdict.getString("member"));
-          } else {
-            live.remove(verdict.getString("member"));
-          }
-        });
+    member.onOutput(line -> {
+      JsonObject verdict = new JsonObject(line);
+      if (verdict.getString("state").equals("alive")) {
+        live.add(verdict.getString("member"));
+      } else {
+        live.remove(verdict.getString("member"));
+      }
+    });
     List<String> args =
         List.of(
             id,

@@ -107,14 +107,13 @@ public final class BenchCommand implements Callable<Integer> {
   static Thread readLines(InputStream in, Consumer<String> onLine) {
     var lines = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8)).lines();
     Thread reader =
-        new Thread(
-            () -> {
-              try {
-                lines.forEach(onLine);
-              } catch (UncheckedIOException e) {
-                // A broken stream is like one that has ended: callers see that the thread is gone.
-              }
-            });
+        new Thread(() -> {
+          try {
+            lines.forEach(onLine);
+          } catch (UncheckedIOException e) {
+            // A broken stream is like one that has ended: callers see that the thread is gone.
+          }
+        });
     reader.setDaemon(true);
     reader.start();
     return reader;

@@ -46,17 +46,16 @@ final class SessionFetcher implements AutoCloseable {
   /** Queues a request to a random node. Its outcome arrives on another thread. */
   void fetch(String target, Consumer<ObjLongConsumer<DrivenClient>> done) {
     // Newest first: a request that timed out may have registered its client, so retries are urgent.
-    waiting.push(
-        () -> {
-          try {
-            done.accept(post(target));
-          } catch (IOException e) {
-            done.accept(refusal(AccessErrorText.describe(e), 1));
-          } catch (IllegalArgumentException e) {
-            // The message would quote the token.
-            done.accept(refusal("--token-file must hold one token per line", 1));
-          }
-        });
+    waiting.push(() -> {
+      try {
+        done.accept(post(target));
+      } catch (IOException e) {
+        done.accept(refusal(AccessErrorText.describe(e), 1));
+      } catch (IllegalArgumentException e) {
+        // The message would quote the token.
+        done.accept(refusal("--token-file must hold one token per line", 1));
+      }
+    });
     threads.execute(() -> waiting.pop().run());
   }
 

@@ -169,11 +169,9 @@ public final class CompareCommand implements Callable<Integer> {
       all.put(kind, new DetectorUnderTest.Adapter(command));
     }
     all.put("serf", new DetectorUnderTest.Adapter(List.of("sh", "-c", SERF, "sh")));
-    adapters.forEach(
-        (key, command) ->
-            all.put(
-                key,
-                new DetectorUnderTest.Adapter(List.of("sh", "-c", command + " \"$@\"", "sh"))));
+    adapters.forEach((key, command) ->
+        all.put(
+            key, new DetectorUnderTest.Adapter(List.of("sh", "-c", command + " \"$@\"", "sh"))));
     if (!all.keySet().containsAll(only)) {
       throw new IllegalArgumentException("--only must be among " + all.keySet() + ", was " + only);
     }

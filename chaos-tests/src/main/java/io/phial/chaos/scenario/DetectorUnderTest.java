@@ -77,18 +77,17 @@ sealed interface DetectorUnderTest {
     @Override
     public void start(Member member, String id, List<Member> nodes, Playback log)
         throws IOException {
-      member.onOutput(
-          line -> {
-            try {
-              JsonNode verdict = JSON.readTree(line);
-              Event.Kind kind = STATES.get(verdict.path("state").asText());
-              if (kind != null) {
-                log.add(id, verdict.path("member").asText(), kind);
-              }
-            } catch (JsonProcessingException e) {
-              // Other output only goes to the member's log.
-            }
-          });
+      member.onOutput(line -> {
+        try {
+          JsonNode verdict = JSON.readTree(line);
+          Event.Kind kind = STATES.get(verdict.path("state").asText());
+          if (kind != null) {
+            log.add(id, verdict.path("member").asText(), kind);
+          }
+        } catch (JsonProcessingException e) {
+          // Other output only goes to the member's log.
+        }
+      });
       List<String> all = new ArrayList<>(List.of("sh", "-c", SUPERVISOR, "sh"));
       all.addAll(command);
       all.add(id);

@@ -212,12 +212,11 @@ public final class Playback {
     verdicts.stream()
         .filter(v -> v.at() < injection.until())
         .forEach(v -> last.put(new Pair(v.observer(), v.subject()), v));
-    last.forEach(
-        (pair, v) -> {
-          if (kind == Event.Kind.SUSPECT && v.kind() == kind && v.at() < from) {
-            first.put(pair, from);
-          }
-        });
+    last.forEach((pair, v) -> {
+      if (kind == Event.Kind.SUSPECT && v.kind() == kind && v.at() < from) {
+        first.put(pair, from);
+      }
+    });
     List<String> members = injection.step().members();
     Stream<Double> nodes =
         members.stream()

@@ -204,10 +204,9 @@ final class MembershipPromise {
     boolean isOutCut = way != 0;
     boolean isInCut = way != 1;
     Rule rule =
-        Rule.cut(
-            (from, to) ->
-                (isOutCut && near.get(from.index) && far.get(to.index))
-                    || (isInCut && far.get(from.index) && near.get(to.index)));
+        Rule.cut((from, to) ->
+            (isOutCut && near.get(from.index) && far.get(to.index))
+                || (isInCut && far.get(from.index) && near.get(to.index)));
     boolean rejects = random.nextInt(4) == 0;
     cluster.network.rules.add(rejects ? rule.rejecting() : rule);
     String links = near + (isInCut ? " <-" : " -") + (isOutCut ? "> " : " ") + far;

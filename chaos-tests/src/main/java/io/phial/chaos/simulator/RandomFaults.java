@@ -238,12 +238,10 @@ final class RandomFaults {
   private Optional<Fault> lossAtOneNode(int percent, boolean bothWays) {
     String text = "loss of " + percent + (bothWays ? " % both ways at " : " % towards ");
     return pick(1)
-        .map(
-            node -> {
-              Rule rule =
-                  Rule.loss(percent / 100.0, (a, b) -> b == node || (bothWays && a == node));
-              return apply(text + node, rule, List.of(node));
-            });
+        .map(node -> {
+          Rule rule = Rule.loss(percent / 100.0, (a, b) -> b == node || (bothWays && a == node));
+          return apply(text + node, rule, List.of(node));
+        });
   }
 
   private Fault block(SimNode source, SimNode target) {
@@ -254,14 +252,12 @@ final class RandomFaults {
   private Optional<Fault> flipFlop() {
     Optional<SimNode> victim = pick(1);
     double seconds = 2 + 18 * random.nextDouble();
-    return victim.map(
-        node -> {
-          boolean inbound = random.nextBoolean();
-          Rule rule =
-              cluster.network.flipFlop(seconds, (from, to) -> (inbound ? to : from) == node);
-          String text = " cut and restored every " + Math.round(seconds) + " s at " + node;
-          return apply((inbound ? "input" : "output") + text, rule, List.of(node));
-        });
+    return victim.map(node -> {
+      boolean inbound = random.nextBoolean();
+      Rule rule = cluster.network.flipFlop(seconds, (from, to) -> (inbound ? to : from) == node);
+      String text = " cut and restored every " + Math.round(seconds) + " s at " + node;
+      return apply((inbound ? "input" : "output") + text, rule, List.of(node));
+    });
   }
 
   private Optional<Fault> partition(boolean bothWays) {
@@ -273,9 +269,8 @@ final class RandomFaults {
     boolean outbound = random.nextBoolean();
     boolean rejects = firewalls.nextBoolean();
     Rule cut =
-        Rule.cut(
-            (a, b) ->
-                side.contains(a) != side.contains(b) && (bothWays || side.contains(a) == outbound));
+        Rule.cut((a, b) ->
+            side.contains(a) != side.contains(b) && (bothWays || side.contains(a) == outbound));
     List<SimNode> minority = cluster.nodes.stream().filter(side::contains).toList();
     String way = bothWays ? "between " : outbound ? "from " : "towards ";
     String text = (rejects ? "firewall " : "cut ") + way + minority + " and the others";

@@ -62,14 +62,13 @@ public final class SeedRunner {
     ExecutorService pool = Executors.newFixedThreadPool(threads);
     try {
       Queue<Runnable> pending = new ArrayDeque<>();
-      inputs.forEachOrdered(
-          input -> {
-            var result = CompletableFuture.supplyAsync(() -> work.apply(input), pool);
-            pending.add(() -> onResult.accept(input, result.join()));
-            if (pending.size() > threads * AHEAD_PER_THREAD) {
-              pending.remove().run();
-            }
-          });
+      inputs.forEachOrdered(input -> {
+        var result = CompletableFuture.supplyAsync(() -> work.apply(input), pool);
+        pending.add(() -> onResult.accept(input, result.join()));
+        if (pending.size() > threads * AHEAD_PER_THREAD) {
+          pending.remove().run();
+        }
+      });
       pending.forEach(Runnable::run);
     } finally {
       pool.shutdownNow();
@@ -104,17 +103,16 @@ public final class SeedRunner {
     if (!tallies.isEmpty()) {
       lines.add(String.format(Locale.ROOT, row, "rule", "findings", "seeds", "first seed", ""));
     }
-    tallies.forEach(
-        (name, it) ->
-            lines.add(
-                String.format(
-                    Locale.ROOT,
-                    row,
-                    name,
-                    it.findings,
-                    it.seeds.size(),
-                    it.script.plan().seed(),
-                    known.names().contains(name) ? "listed" : "")));
+    tallies.forEach((name, it) ->
+        lines.add(
+            String.format(
+                Locale.ROOT,
+                row,
+                name,
+                it.findings,
+                it.seeds.size(),
+                it.script.plan().seed(),
+                known.names().contains(name) ? "listed" : "")));
     List<String> held = known.names().stream().filter(it -> !tallies.containsKey(it)).toList();
     if (!held.isEmpty()) {
       lines.add("listed as failing, but held in these seeds: " + String.join(", ", held));

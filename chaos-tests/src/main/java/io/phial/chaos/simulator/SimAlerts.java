@@ -85,12 +85,11 @@ final class SimAlerts implements AlertEvaluator.Port {
     }
     return next.onSuccess(done -> logChanges())
         .onSuccess(done -> noteIncidents())
-        .onFailure(
-            cause -> {
-              if (cause instanceof RuntimeException) {
-                process.run.history.nodeFailed(process.id + " cannot update the alerts: " + cause);
-              }
-            });
+        .onFailure(cause -> {
+          if (cause instanceof RuntimeException) {
+            process.run.history.nodeFailed(process.id + " cannot update the alerts: " + cause);
+          }
+        });
   }
 
   /** Records the lengths that the API lists. */
@@ -129,12 +128,11 @@ final class SimAlerts implements AlertEvaluator.Port {
       states.put("alert " + alert.key(), state + ", " + alert.basis());
     }
     logged.keySet().forEach(key -> states.putIfAbsent(key, "gone"));
-    states.forEach(
-        (key, state) -> {
-          if (!state.equals(logged.put(key, state))) {
-            process.log(key + ": " + state);
-          }
-        });
+    states.forEach((key, state) -> {
+      if (!state.equals(logged.put(key, state))) {
+        process.log(key + ": " + state);
+      }
+    });
     logged.values().removeIf("gone"::equals);
   }
 
@@ -150,10 +148,9 @@ final class SimAlerts implements AlertEvaluator.Port {
     long nowMillis = process.run.nowMillis();
     return evaluator.rows().stream()
         .filter(AlertTable.SavedAlert::isListed)
-        .map(
-            row ->
-                Notification.of(
-                    Notification.Reader.LIST, nowMillis, Notification.News.OPEN, row.alert()))
+        .map(row ->
+            Notification.of(
+                Notification.Reader.LIST, nowMillis, Notification.News.OPEN, row.alert()))
         .toList();
   }
 

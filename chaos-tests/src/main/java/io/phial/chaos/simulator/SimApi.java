@@ -90,15 +90,14 @@ final class SimApi implements OperatorApi {
     return process
         .routing
         .request(new Report.Run(job, Caller.UNKNOWN, step, call.value(), SimConnection.NO_PAYLOAD))
-        .compose(
-            reply ->
-                reply == Reply.Status.OUTDATED
-                    ? process
-                        .replicatedStore
-                        .loop()
-                        .timer(HttpIngress.REPEAT_MILLIS)
-                        .compose(waited -> ping(process, call, false))
-                    : Future.succeededFuture(doneIf(reply instanceof Reply.Applied)));
+        .compose(reply ->
+            reply == Reply.Status.OUTDATED
+                ? process
+                    .replicatedStore
+                    .loop()
+                    .timer(HttpIngress.REPEAT_MILLIS)
+                    .compose(waited -> ping(process, call, false))
+                : Future.succeededFuture(doneIf(reply instanceof Reply.Applied)));
   }
 
   private static Answer doneIf(boolean isDone) {

@@ -99,12 +99,11 @@ final class SimBrokerConnector {
     }
 
     private void onPong(long pong) {
-      wills.forEach(
-          (id, before) -> {
-            if (before < pong) {
-              request(new Report.Will(new Sender.Named(id), false));
-            }
-          });
+      wills.forEach((id, before) -> {
+        if (before < pong) {
+          request(new Report.Will(new Sender.Named(id), false));
+        }
+      });
       wills.values().removeIf(before -> before < pong);
       broadcast(true);
     }
@@ -113,11 +112,10 @@ final class SimBrokerConnector {
       ClientSpec spec =
           new ClientSpec(id, 0, 0, Transport.UDP, Story.INTERVAL_MILLIS * MILLI, false)
               .withPreferences(IntervalPreferences.BROKER);
-      receive(
-          () -> {
-            wills.remove(id);
-            request(new Report.BrokerMessage(spec, true));
-          });
+      receive(() -> {
+        wills.remove(id);
+        request(new Report.BrokerMessage(spec, true));
+      });
     }
 
     void publishWill(String id) {

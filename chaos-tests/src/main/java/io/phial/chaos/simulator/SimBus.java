@@ -35,13 +35,12 @@ record SimBus(SimProcess process) {
 
   private <T> void answer(SimProcess other, Future<T> result, Promise<T> reply) {
     Network network = process.cluster.network;
-    result.onComplete(
-        done -> {
-          if (!network.isBlocked(process.node, other.node)) {
-            long backNanos = network.segmentNanos(other.node, process.node);
-            process.inbox.later(backNanos, () -> reply.handle(done));
-          }
-        });
+    result.onComplete(done -> {
+      if (!network.isBlocked(process.node, other.node)) {
+        long backNanos = network.segmentNanos(other.node, process.node);
+        process.inbox.later(backNanos, () -> reply.handle(done));
+      }
+    });
   }
 
   /** Returns a result that fails if some work takes longer than a request may. */

@@ -157,11 +157,10 @@ public final class SimCheck implements Backend, Backend.Sites, FaultInjector {
     cluster.seeds.clear();
     cluster.nodes.subList(0, nodes()).forEach(node -> cluster.seeds.add(node.info.gossip()));
     cluster.afterInput = node -> processOf(node).afterGossip();
-    cluster.listeners.add(
-        verdict -> {
-          log(verdict);
-          processOf(verdict.observer()).onMemberEvent(verdict.event());
-        });
+    cluster.listeners.add(verdict -> {
+      log(verdict);
+      processOf(verdict.observer()).onMemberEvent(verdict.event());
+    });
     IntStream.range(0, nodes()).forEach(this::start);
     awaitWhole("the start", () -> time.later(10 * SECOND - time.now() % MILLI, then));
   }

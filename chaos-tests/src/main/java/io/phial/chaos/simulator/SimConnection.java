@@ -57,14 +57,13 @@ final class SimConnection implements ConnectionListener {
 
   /** The client names itself, and says nothing else. */
   void greet() {
-    input(
-        () -> {
-          // Only MQTT can refuse in the answer to its greeting.
-          open();
-          if (!isRefused || protocol != Protocol.MQTT) {
-            acknowledge();
-          }
-        });
+    input(() -> {
+      // Only MQTT can refuse in the answer to its greeting.
+      open();
+      if (!isRefused || protocol != Protocol.MQTT) {
+        acknowledge();
+      }
+    });
   }
 
   /** The client sends a message. */
@@ -141,13 +140,12 @@ final class SimConnection implements ConnectionListener {
   private void state(ReportSink.Connection connection, ClientLink.Message message) {
     boolean isLast = message.kind() == Kind.GOODBYE || message.kind() == Kind.FAILURE;
     connection
-        .request(
-            from ->
-                switch (message.kind()) {
-                  case QUIET -> new Report.Quiet(from, (int) message.quietMillis());
-                  case GOODBYE -> new Report.Goodbye(from, "");
-                  default -> new Report.Failure(from, ClientLink.FAILURE_REASON);
-                })
+        .request(from ->
+            switch (message.kind()) {
+              case QUIET -> new Report.Quiet(from, (int) message.quietMillis());
+              case GOODBYE -> new Report.Goodbye(from, "");
+              default -> new Report.Failure(from, ClientLink.FAILURE_REASON);
+            })
         .onSuccess(reply -> socket.post(isLast ? () -> confirmEnd(reply) : () -> confirm(reply)));
     if (isLast && protocol == Protocol.MQTT) {
       reset();
@@ -177,13 +175,12 @@ final class SimConnection implements ConnectionListener {
           .expectations
           .change(spec.id(), message.kind())
           .otherwise(false)
-          .onSuccess(
-              isDone -> {
-                if (isDone) {
-                  acknowledge();
-                }
-                reset();
-              });
+          .onSuccess(isDone -> {
+            if (isDone) {
+              acknowledge();
+            }
+            reset();
+          });
       return;
     }
     Report report =

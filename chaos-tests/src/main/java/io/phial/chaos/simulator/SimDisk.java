@@ -144,9 +144,8 @@ final class SimDisk {
     int count = Math.min(slots.length, Slots.COUNT / 4);
     return new ServiceStatePage(
         services.values().stream()
-            .filter(
-                row ->
-                    Arrays.binarySearch(slots, 0, count, Slots.slotOf(row.text().subject())) >= 0)
+            .filter(row ->
+                Arrays.binarySearch(slots, 0, count, Slots.slotOf(row.text().subject())) >= 0)
             .toList(),
         count,
         true);

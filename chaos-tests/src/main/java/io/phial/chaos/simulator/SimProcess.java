@@ -178,11 +178,10 @@ final class SimProcess {
     followReplication();
     replicatedStore
         .load()
-        .onSuccess(
-            loaded -> {
-              expectations.start();
-              inbox.every(SECOND, this::followReplication);
-            })
+        .onSuccess(loaded -> {
+          expectations.start();
+          inbox.every(SECOND, this::followReplication);
+        })
         .compose(loaded -> past.latest(UptimeRecorder.KIND, id, Integer.MAX_VALUE))
         .onSuccess(rows -> uptime.onPrevious(rows, seenAtMillis))
         .compose(loaded -> alerts.load())
@@ -370,12 +369,11 @@ final class SimProcess {
     events.service.onOwnDeath();
     store
         .rejoin()
-        .onSuccess(
-            joined -> {
-              isRejoining = false;
-              pauseOrResume();
-              viewLoop.post(views::read);
-            });
+        .onSuccess(joined -> {
+          isRejoining = false;
+          pauseOrResume();
+          viewLoop.post(views::read);
+        });
   }
 
   private void pauseOrResume() {
@@ -489,23 +487,21 @@ final class SimProcess {
         .future()
         .compose(done -> alertsSaved)
         .compose(done -> timer(MILLI))
-        .compose(
-            done -> {
-              probes.prober.stop();
+        .compose(done -> {
+          probes.prober.stop();
 
-              routing.releaseAll();
-              hasClosedPorts = true;
-              List.copyOf(connections).forEach(SimConnection::release);
-              return views.stop();
-            })
+          routing.releaseAll();
+          hasClosedPorts = true;
+          List.copyOf(connections).forEach(SimConnection::release);
+          return views.stop();
+        })
         .compose(done -> routing.stop())
         .compose(done -> timer(MILLI).compose(released -> clients.whenTimingsShared()))
         .compose(done -> replicatedStore.leave())
-        .compose(
-            done -> {
-              node.leave();
-              return timer(100 * MILLI);
-            })
+        .compose(done -> {
+          node.leave();
+          return timer(100 * MILLI);
+        })
         .compose(done -> store.stop())
         .compose(done -> Future.any(clients.whenSaved().otherwiseEmpty(), timer(3 * SECOND)))
         .onSuccess(done -> end())

@@ -176,10 +176,9 @@ final class SimStorm {
         .forEach(
             event -> log.accept(History.seconds(event.atMillis()) + " " + silent.id + " " + event));
     notices()
-        .forEach(
-            notice ->
-                log.accept(
-                    History.seconds(notice.atMillis()) + " " + notice + " " + notice.examples()));
+        .forEach(notice ->
+            log.accept(
+                History.seconds(notice.atMillis()) + " " + notice + " " + notice.examples()));
   }
 
   private void startClients(int count, int intervalSeconds, int withinSeconds) {
@@ -198,11 +197,10 @@ final class SimStorm {
 
   private ObjIntConsumer<byte[]> open(ObjIntConsumer<byte[]> receiver) {
     ObjIntConsumer<byte[]> socket =
-        run.socket(
-            (data, node) -> {
-              acks += data.length == BeatCodec.ACK_BYTES ? 1 : 0;
-              receiver.accept(data, node);
-            });
+        run.socket((data, node) -> {
+          acks += data.length == BeatCodec.ACK_BYTES ? 1 : 0;
+          receiver.accept(data, node);
+        });
     return (data, node) -> {
       if (RegistrationMessage.decode(data, data.length) instanceof RegistrationMessage.Hello it) {
         rounds += it.cookie() == 0 ? 1 : 0;

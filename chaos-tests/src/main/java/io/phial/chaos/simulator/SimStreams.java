@@ -114,15 +114,14 @@ final class SimStreams implements Routing.Network {
         long nanos = Math.max(0, segments.element().dueNanos - cluster.time.now());
         cluster.time.later(nanos, () -> deliver(0));
       }
-      socket.arrive(
-          () -> {
-            var read = (StreamPacket) cluster.decode(packet);
-            StreamPacket.Batch batch = read.batch();
-            target.spend(
-                CpuCosts.FORWARDED,
-                batch == null ? 0 : target.run.weight * batch.messages().remaining() / BEAT_BYTES);
-            target.routing.onPacket(read);
-          });
+      socket.arrive(() -> {
+        var read = (StreamPacket) cluster.decode(packet);
+        StreamPacket.Batch batch = read.batch();
+        target.spend(
+            CpuCosts.FORWARDED,
+            batch == null ? 0 : target.run.weight * batch.messages().remaining() / BEAT_BYTES);
+        target.routing.onPacket(read);
+      });
     }
   }
 }

@@ -55,9 +55,8 @@ final class SimViewStore implements ViewStore {
 
     /** The higher version wins, as by the node's merge policies. */
     void addAll(Shared other) {
-      other.timings.forEach(
-          (slot, value) ->
-              timings.merge(slot, value, (held, it) -> it.getKey() > held.getKey() ? it : held));
+      other.timings.forEach((slot, value) ->
+          timings.merge(slot, value, (held, it) -> it.getKey() > held.getKey() ? it : held));
       view = other.epoch() > epoch() ? other.view : view;
       members.putAll(other.members);
     }
@@ -233,11 +232,10 @@ final class SimViewStore implements ViewStore {
     if (!isProbing) {
       isProbing = true;
       callInTime(this::epoch)
-          .onComplete(
-              done -> {
-                probedEpoch = done.succeeded() ? done.result() : EPOCH_UNKNOWN;
-                isProbing = false;
-              });
+          .onComplete(done -> {
+            probedEpoch = done.succeeded() ? done.result() : EPOCH_UNKNOWN;
+            isProbing = false;
+          });
     }
   }
 
@@ -319,17 +317,16 @@ final class SimViewStore implements ViewStore {
 
   @Override
   public Future<Boolean> writeView(long expectedEpoch, View next) {
-    return callInTime(
-        () -> {
-          if (epoch() != expectedEpoch) {
-            return false;
-          }
-          shared.view = next;
-          for (SimViewStore member : shared.members.values()) {
-            member.process.inbox.later(member.wayNanos(), member.viewHint);
-          }
-          return true;
-        });
+    return callInTime(() -> {
+      if (epoch() != expectedEpoch) {
+        return false;
+      }
+      shared.view = next;
+      for (SimViewStore member : shared.members.values()) {
+        member.process.inbox.later(member.wayNanos(), member.viewHint);
+      }
+      return true;
+    });
   }
 
   @Override
@@ -350,11 +347,10 @@ final class SimViewStore implements ViewStore {
 
   @Override
   public Future<Map<Integer, byte[]>> readTimings(BitSet slots) {
-    return callInTime(
-        () ->
-            shared.timings.entrySet().stream()
-                .filter(it -> slots.get(it.getKey()))
-                .collect(Collectors.toMap(Map.Entry::getKey, it -> it.getValue().getValue())));
+    return callInTime(() ->
+        shared.timings.entrySet().stream()
+            .filter(it -> slots.get(it.getKey()))
+            .collect(Collectors.toMap(Map.Entry::getKey, it -> it.getValue().getValue())));
   }
 
   @Override

@@ -205,10 +205,9 @@ class AlertRulesTest {
     void breaks(Rule... rules) {
       List<Finding> findings =
           Checker.check(history).findings().stream()
-              .filter(
-                  it ->
-                      Set.of(DELIVERY, PROMISE, Rule.CANNOT_TELL, FALSE_ALARMS, RESOLUTION)
-                          .contains(it.rule()))
+              .filter(it ->
+                  Set.of(DELIVERY, PROMISE, Rule.CANNOT_TELL, FALSE_ALARMS, RESOLUTION)
+                      .contains(it.rule()))
               .toList();
       assertThat(findings).extracting(Finding::rule).as("%s", findings).containsExactly(rules);
     }

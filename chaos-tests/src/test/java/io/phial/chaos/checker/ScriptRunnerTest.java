@@ -72,11 +72,10 @@ class ScriptRunnerTest {
     assertThat(acts(play(1, node -> false)))
         .filteredOn(act -> act.action() == Action.JOB)
         .isNotEmpty()
-        .allSatisfy(
-            act -> {
-              assertThat(act.outcome()).isEqualTo(Outcome.UNANSWERED);
-              assertThat(act.endMillis() - act.beginMillis()).isBetween(10_000L, 12_000L);
-            });
+        .allSatisfy(act -> {
+          assertThat(act.outcome()).isEqualTo(Outcome.UNANSWERED);
+          assertThat(act.endMillis() - act.beginMillis()).isBetween(10_000L, 12_000L);
+        });
   }
 
   @Test

@@ -30,15 +30,14 @@ record Pod(Manifests manifests, String name, String address, Path files) {
           Manifests.name(entry), value.replace("$(POD_NAMESPACE)", PodTokens.NAMESPACE));
     }
     Map<String, String> emptyDirs = mount(spec, container);
-    return container.withCreateContainerCmdModifier(
-        create -> {
-          if (spec.has("command")) {
-            create.withEntrypoint(Manifests.strings(spec.get("command")));
-          }
-          create.withCmd(Manifests.strings(spec.path("args")));
-          create.getHostConfig().withTmpFs(emptyDirs);
-          restrict(spec, create);
-        });
+    return container.withCreateContainerCmdModifier(create -> {
+      if (spec.has("command")) {
+        create.withEntrypoint(Manifests.strings(spec.get("command")));
+      }
+      create.withCmd(Manifests.strings(spec.path("args")));
+      create.getHostConfig().withTmpFs(emptyDirs);
+      restrict(spec, create);
+    });
   }
 
   /** Resolves a downward API field. Test pods have no labels. */

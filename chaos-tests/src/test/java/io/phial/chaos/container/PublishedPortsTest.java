@@ -151,9 +151,8 @@ class PublishedPortsTest {
                 ask(asked, "GET", "/v1/summary")
                         .path("nodes")
                         .valueStream()
-                        .filter(
-                            node ->
-                                node.path("answered").asBoolean() && node.path("slots").asInt() > 0)
+                        .filter(node ->
+                            node.path("answered").asBoolean() && node.path("slots").asInt() > 0)
                         .count()
                     == count);
     assertThat(isWhole).as(() -> nodes.get(asked).getLogs()).isTrue();

@@ -191,69 +191,61 @@ class DarkMachineIT {
   @Order(4)
   void shouldTakeOutNothingWhenAnAgentIsFrozenOrKilled() throws Throwable {
     long startMillis = System.currentTimeMillis();
-    assertHarmless(
-        () -> {
-          signalAgent("STOP");
-          awaitAgent(worker, "DEAD");
-          await("its own alert", () -> hasAlert(worker, "silent for", startMillis));
-          assertThat(cluster.api("/v1/clients/_machines/" + worker).path("silenceMs").asLong())
-              .isGreaterThan(30_000);
-          signalAgent("CONT");
-          awaitAgent(worker, "ALIVE");
-          // The kubelet delays the second restart, so the agent stays away long enough.
-          await(
-              "the killed agent",
-              () -> {
-                signalAgent("KILL");
-                return cluster.verdict("_machines/" + worker).equals("DEAD");
-              });
-        });
+    assertHarmless(() -> {
+      signalAgent("STOP");
+      awaitAgent(worker, "DEAD");
+      await("its own alert", () -> hasAlert(worker, "silent for", startMillis));
+      assertThat(cluster.api("/v1/clients/_machines/" + worker).path("silenceMs").asLong())
+          .isGreaterThan(30_000);
+      signalAgent("CONT");
+      awaitAgent(worker, "ALIVE");
+      // The kubelet delays the second restart, so the agent stays away long enough.
+      await(
+          "the killed agent",
+          () -> {
+            signalAgent("KILL");
+            return cluster.verdict("_machines/" + worker).equals("DEAD");
+          });
+    });
   }
 
   @Test
   @Order(4)
   void shouldTakeOutNothingWhenCutOffFromAllAgentsAndKubelets() throws Throwable {
-    assertHarmless(
-        () -> {
-          // The agents go last, so that no kubelet can answer for a DEAD one.
-          for (String rule : List.of("-p tcp --dport 10250", "-p tcp --dport 7443")) {
-            for (String machine : cluster.machines()) {
-              drop(machine, rule);
-            }
-          }
-          for (String machine : cluster.machines()) {
-            awaitAgent(machine, "DEAD");
-          }
-          awaitRenewals(2);
-        });
+    assertHarmless(() -> {
+      // The agents go last, so that no kubelet can answer for a DEAD one.
+      for (String rule : List.of("-p tcp --dport 10250", "-p tcp --dport 7443")) {
+        for (String machine : cluster.machines()) {
+          drop(machine, rule);
+        }
+      }
+      for (String machine : cluster.machines()) {
+        awaitAgent(machine, "DEAD");
+      }
+      awaitRenewals(2);
+    });
   }
 
   @Test
   @Order(4)
   void shouldTakeOutNothingUnderPacketLoss() throws Throwable {
-    assertHarmless(
-        () -> {
-          for (String machine : cluster.machines()) {
-            drop(machine, "-i eth0 -m statistic --mode random --probability 0.3");
-          }
-          // Longer, and Kubernetes itself may give up on a machine.
-          cluster.on(worker, freezes());
-        });
+    assertHarmless(() -> {
+      for (String machine : cluster.machines()) {
+        drop(machine, "-i eth0 -m statistic --mode random --probability 0.3");
+      }
+      // Longer, and Kubernetes itself may give up on a machine.
+      cluster.on(worker, freezes());
+    });
   }
 
   @Test
   @Order(4)
   void shouldTakeOutNothingUnderAFullProcessor() throws Throwable {
     String burn = "timeout 35 sh -c 'while :; do :; done'";
-    assertHarmless(
-        () ->
-            cluster.on(
-                worker,
-                "for i in $(seq $((8 * $(nproc)))); do "
-                    + burn
-                    + " & done; "
-                    + freezes()
-                    + "; wait"));
+    assertHarmless(() ->
+        cluster.on(
+            worker,
+            "for i in $(seq $((8 * $(nproc)))); do " + burn + " & done; " + freezes() + "; wait"));
   }
 
   @Test
@@ -266,12 +258,11 @@ class DarkMachineIT {
   @Test
   @Order(6)
   void shouldTakeOutNothingWhenAllPhialPodsAreReplaced() throws Throwable {
-    assertHarmless(
-        () -> {
-          cluster.kubectl("-n phial delete pods -l app.kubernetes.io/component=node");
-          cluster.awaitPhial();
-          awaitReadyToAct();
-        });
+    assertHarmless(() -> {
+      cluster.kubectl("-n phial delete pods -l app.kubernetes.io/component=node");
+      cluster.awaitPhial();
+      awaitReadyToAct();
+    });
   }
 
   @Test
@@ -285,12 +276,11 @@ class DarkMachineIT {
   @Test
   @Order(7)
   void shouldTakeOutNothingInARollingUpgradeAndOnlyReportInADryRun() throws Throwable {
-    assertHarmless(
-        () -> {
-          cluster.kubectl("-n phial rollout restart daemonset/phial-machine");
-          cluster.install(VALUES + "  dryRun: true");
-          awaitReadyToAct();
-        });
+    assertHarmless(() -> {
+      cluster.kubectl("-n phial rollout restart daemonset/phial-machine");
+      cluster.install(VALUES + "  dryRun: true");
+      awaitReadyToAct();
+    });
     darken(worker, "in a dry run", "dry run: Phial would mark");
     assertThat(readiness("web", worker).path("reason").asText()).isNotEqualTo("PhialDarkMachine");
   }

@@ -51,10 +51,11 @@ final class Manifests {
   /** Returns a pod template that meets the restricted level. */
   static String pod(String app, String annotations, String spec, String script, String container) {
     return """
-        template: {metadata: {labels: {app: %s}, annotations: {%s}}, spec: {%s
-          securityContext: {runAsNonRoot: true, runAsUser: 2000, seccompProfile: {type: RuntimeDefault}},
-          containers: [{name: app, image: "%s", command: [sh, -c, "%s"], %s resources: {limits: {memory: 32Mi}},
-            securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}}]}}"""
+    template: {metadata: {labels: {app: %s}, annotations: {%s}}, spec: {%s
+      securityContext: {runAsNonRoot: true, runAsUser: 2000, seccompProfile: {type: RuntimeDefault}},
+      containers: [{name: app, image: "%s", command: [sh, -c, "%s"], %s resources: {limits: {memory: 32Mi}},
+        securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}}]}}\
+    """
         .formatted(app, annotations, spec, TestCluster.BUSYBOX, script, container);
   }
 }

@@ -175,13 +175,12 @@ class RecordingIT {
     Process process = cluster.start("-n shop get -w -o json --output-watch-events " + kind);
     watches.add(process);
     var unused =
-        threads.submit(
-            () -> {
-              JSON.readerFor(JsonNode.class)
-                  .<JsonNode>readValues(process.getInputStream())
-                  .forEachRemaining(this::onEvent);
-              return null;
-            });
+        threads.submit(() -> {
+          JSON.readerFor(JsonNode.class)
+              .<JsonNode>readValues(process.getInputStream())
+              .forEachRemaining(this::onEvent);
+          return null;
+        });
   }
 
   private void onEvent(JsonNode event) {

@@ -39,10 +39,10 @@ class SidecarCostIT {
     String values =
         cluster.file(
             """
-        replicas: 1
-        command: [httpd, -f, -p, "8080", -h, /etc]
-        phial: {http: 8080/hosts}
-        """);
+            replicas: 1
+            command: [httpd, -f, -p, "8080", -h, /etc]
+            phial: {http: 8080/hosts}
+            """);
     for (String release : RELEASES) {
       String process = release.equals("process") ? "httpd" : "";
       String settings =

@@ -305,12 +305,12 @@ class SidecarIT {
   /** Returns the metadata and spec of a pod that meets the restricted level. */
   private static String template(String annotations, String spec, String script) {
     return """
-        metadata: {annotations: {ANNOTATIONS}},
-        spec: {SPEC
-          securityContext: {runAsNonRoot: true, runAsUser: 2000, seccompProfile: {type: RuntimeDefault}},
-          containers: [{name: app, image: "IMAGE", command: [sh, -c, "SCRIPT"],
-            securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}}]}
-        """
+    metadata: {annotations: {ANNOTATIONS}},
+    spec: {SPEC
+      securityContext: {runAsNonRoot: true, runAsUser: 2000, seccompProfile: {type: RuntimeDefault}},
+      containers: [{name: app, image: "IMAGE", command: [sh, -c, "SCRIPT"],
+        securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}}]}
+    """
         .replace("ANNOTATIONS", annotations)
         .replace("SPEC", spec)
         .replace("IMAGE", TestCluster.BUSYBOX)

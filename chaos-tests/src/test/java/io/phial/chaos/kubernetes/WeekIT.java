@@ -157,14 +157,11 @@ class WeekIT {
         .doesNotHaveDuplicates();
     assertThat(warnings).noneMatch(this::isCritical);
     String[] entries = heard().split("\\n(?! )", -1);
-    causes.forEach(
-        (name, cause) ->
-            assertThat(entries)
-                .as(name)
-                .anyMatch(
-                    text ->
-                        text.matches(
-                            "(?s)(ALERT|WARNING): shop/" + name + "/?: .*" + cause + ".*")));
+    causes.forEach((name, cause) ->
+        assertThat(entries)
+            .as(name)
+            .anyMatch(text ->
+                text.matches("(?s)(ALERT|WARNING): shop/" + name + "/?: .*" + cause + ".*")));
     assertThat(expected("shop/"))
         .doesNotContain("shop/zero", "shop/deleted", "shop/paused", "shop/job");
     assertThat(cluster.kubectl(nodes)).as("the nodes' pods").isEqualTo(before);
@@ -322,16 +319,15 @@ class WeekIT {
         "create -o name -f",
         cluster.file(
             IntStream.range(0, 2_000)
-                .mapToObj(
-                    i ->
-                        i % 4 == 0
-                            ? cronJob("w" + i, "true").replace("* * * * *", "0 3 1 7 *")
-                            : workload(
-                                "Deployment",
-                                "w" + i,
-                                "paused: true,",
-                                watch,
-                                pod("w" + i, "", "", WAIT, "")))
+                .mapToObj(i ->
+                    i % 4 == 0
+                        ? cronJob("w" + i, "true").replace("* * * * *", "0 3 1 7 *")
+                        : workload(
+                            "Deployment",
+                            "w" + i,
+                            "paused: true,",
+                            watch,
+                            pod("w" + i, "", "", WAIT, "")))
                 .collect(Collectors.joining("\n"))));
     await("all of them", () -> expected("shop/w*").size() == 2_000);
     String controller = "-n phial pods -l app.kubernetes.io/component=controller";

@@ -254,9 +254,8 @@ class LimitsIT {
 
   private boolean isRunning() {
     cluster.members().stream()
-        .filter(
-            node ->
-                !node.isRunning() && findings.stream().noneMatch(it -> it.endsWith(" has ended")))
+        .filter(node ->
+            !node.isRunning() && findings.stream().noneMatch(it -> it.endsWith(" has ended")))
         .forEach(node -> find(present, node.name() + " has ended"));
     return cluster.members().stream().allMatch(Member::isRunning);
   }

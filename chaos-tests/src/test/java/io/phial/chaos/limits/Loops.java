@@ -159,14 +159,13 @@ final class Loops {
     ofStranger.add(
         (caller, id, number) -> caller.abandon(line(method, path, plain, id, number), "", body));
     for (Option query : queries) {
-      loop.requests.add(
-          (caller, id, number) -> {
-            if (number % 7 == 0) {
-              caller.abandon(line(method, path, query, id, number), "", body);
-            } else {
-              caller.ask(line(method, path, query, id, number), "", body);
-            }
-          });
+      loop.requests.add((caller, id, number) -> {
+        if (number % 7 == 0) {
+          caller.abandon(line(method, path, query, id, number), "", body);
+        } else {
+          caller.ask(line(method, path, query, id, number), "", body);
+        }
+      });
     }
   }
 
@@ -223,19 +222,17 @@ final class Loops {
     // Among the other options of a beat, these would be too few to fill a node.
     loop("failing jobs", "beat")
         .requests
-        .add(
-            (caller, id, number) ->
-                caller.ask("PUT /v1/clients/" + id + "/beat?interval=1d&exit=1", "", LOG));
+        .add((caller, id, number) ->
+            caller.ask("PUT /v1/clients/" + id + "/beat?interval=1d&exit=1", "", LOG));
     // Whoever controls a namespace can have any number of subjects.
     loop("sign-ins", "read")
         .requests
-        .add(
-            (caller, id, number) ->
-                ask(
-                    tokens.computeIfAbsent(
-                        id.replaceFirst(".$", ""), user -> outside.token(user, "shop/", "read")),
-                    "POST /sign-in",
-                    ""));
+        .add((caller, id, number) ->
+            ask(
+                tokens.computeIfAbsent(
+                    id.replaceFirst(".$", ""), user -> outside.token(user, "shop/", "read")),
+                "POST /sign-in",
+                ""));
     Map<String, Request> protocols =
         Map.of(
             "TCP",

@@ -185,11 +185,10 @@ class WhatPhialNoticesIT {
     startNode(cases.stream().filter(each -> each.column == Column.PROBE).toList(), hasBroker);
 
     ExecutorService threads = Executors.newCachedThreadPool();
-    opened.push(
-        () -> {
-          threads.shutdownNow();
-          assertThat(threads.awaitTermination(LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
-        });
+    opened.push(() -> {
+      threads.shutdownNow();
+      assertThat(threads.awaitTermination(LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    });
     threads.execute(this::readNode);
     List<DynamicTest> tests = new ArrayList<>();
     for (Case each : cases) {

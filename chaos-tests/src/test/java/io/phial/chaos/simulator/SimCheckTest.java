@@ -36,12 +36,11 @@ class SimCheckTest {
     SimCheck run =
         new SimCheck(Script.of(new Plan(1, 90_000, 1, faults, Plan.Clients.all(8_000))), 0);
     List<Long> millis = new ArrayList<>();
-    run.boot(
-        () -> {
-          millis.add(run.nowMillis());
-          run.setDiskFull(0, true);
-          run.stop(0, () -> millis.add(run.nowMillis()));
-        });
+    run.boot(() -> {
+      millis.add(run.nowMillis());
+      run.setDiskFull(0, true);
+      run.stop(0, () -> millis.add(run.nowMillis()));
+    });
     while (millis.size() < 2) {
       run.cluster.run(1);
     }

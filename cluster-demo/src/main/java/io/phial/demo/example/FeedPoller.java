@@ -55,12 +55,10 @@ public final class FeedPoller extends VerticleBase {
   }
 
   private void work(Membership cluster) {
-    cluster.listen(
-        event -> {
-          Member member = event.member();
-          System.out.println(
-              "member " + member.id() + " " + member.state() + " " + member.reason());
-        });
+    cluster.listen(event -> {
+      Member member = event.member();
+      System.out.println("member " + member.id() + " " + member.state() + " " + member.reason());
+    });
     cluster.listenToStatus(status -> System.out.println("status " + status));
     vertx.setPeriodic(POLL_MILLIS, timer -> poll(cluster));
   }
@@ -71,9 +69,8 @@ public final class FeedPoller extends VerticleBase {
     String self = cluster.self().id();
     List<String> own =
         FEEDS.stream()
-            .filter(
-                feed ->
-                    mayPoll && cluster.ownerOf(feed).filter(it -> it.id().equals(self)).isPresent())
+            .filter(feed ->
+                mayPoll && cluster.ownerOf(feed).filter(it -> it.id().equals(self)).isPresent())
             .toList();
     System.out.println("polling " + String.join(" ", own));
   }

@@ -84,13 +84,11 @@ class FeedPollerTest {
   private void awaitSharing(String... names) throws Exception {
     polled.clear();
     List<String> wanted = FeedPoller.FEEDS.stream().sorted().toList();
-    await(
-        () -> {
-          var shares =
-              List.of(names).stream().map(it -> polled.getOrDefault(it, List.of())).toList();
-          return shares.stream().noneMatch(List::isEmpty)
-              && shares.stream().flatMap(List::stream).sorted().toList().equals(wanted);
-        });
+    await(() -> {
+      var shares = List.of(names).stream().map(it -> polled.getOrDefault(it, List.of())).toList();
+      return shares.stream().noneMatch(List::isEmpty)
+          && shares.stream().flatMap(List::stream).sorted().toList().equals(wanted);
+    });
   }
 
   private void awaitLine(String start) throws Exception {

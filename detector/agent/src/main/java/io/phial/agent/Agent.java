@@ -232,19 +232,17 @@ final class Agent implements AutoCloseable {
     poller.execute(this::poll);
     // This follows the first check, so a program that is up already is never listed as starting.
     Runnable tell = () -> guarded(() -> failures.tell(reporter.now(), System.nanoTime()));
-    watcher.execute(
-        () -> {
-          var unused = teller.scheduleWithFixedDelay(tell, 0, 1, TimeUnit.SECONDS);
-        });
+    watcher.execute(() -> {
+      var unused = teller.scheduleWithFixedDelay(tell, 0, 1, TimeUnit.SECONDS);
+    });
   }
 
   private void poll() {
-    guarded(
-        () -> {
-          while (!poller.isShutdown()) {
-            LockSupport.parkNanos(own.poll().toNanos());
-          }
-        });
+    guarded(() -> {
+      while (!poller.isShutdown()) {
+        LockSupport.parkNanos(own.poll().toNanos());
+      }
+    });
   }
 
   private void look() {

@@ -94,11 +94,10 @@ public final class AgentMain {
     CountDownLatch stopped = new CountDownLatch(1);
     Runtime.getRuntime()
         .addShutdownHook(
-            new Thread(
-                () -> {
-                  agent.close();
-                  stopped.countDown();
-                }));
+            new Thread(() -> {
+              agent.close();
+              stopped.countDown();
+            }));
     agent.start();
     stopped.await();
   }

@@ -36,12 +36,11 @@ final class Replay {
         .skip(1)
         .map(line -> line.split(",", -1))
         .filter(row -> !row[3].isEmpty())
-        .forEach(
-            row ->
-                arrivals
-                    .computeIfAbsent(row[0], id -> new ArrayList<>())
-                    // Cassandra takes the time 0 for "no beat yet".
-                    .add(SECOND + (long) (Double.parseDouble(row[3]) * 1e6)));
+        .forEach(row ->
+            arrivals
+                .computeIfAbsent(row[0], id -> new ArrayList<>())
+                // Cassandra takes the time 0 for "no beat yet".
+                .add(SECOND + (long) (Double.parseDouble(row[3]) * 1e6)));
     arrivals.values().forEach(times -> times.sort(null));
     System.out.println("mistakes/gaps among a sender's beats 2-10, -100, -1,000 and later ones");
     for (int threshold : List.of(2, 3, 4, 8)) {

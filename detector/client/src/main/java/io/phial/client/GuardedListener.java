@@ -43,10 +43,9 @@ final class GuardedListener implements ConnectionStatusListener {
 
   @Override
   public void onUnconfirmed(String durableReport, String reason) {
-    guard(
-        () ->
-            warnings.accept(
-                "cannot report " + id + " (" + durableReport + " not confirmed): " + reason));
+    guard(() ->
+        warnings.accept(
+            "cannot report " + id + " (" + durableReport + " not confirmed): " + reason));
     guard(() -> listener.onUnconfirmed(durableReport, reason));
   }
 

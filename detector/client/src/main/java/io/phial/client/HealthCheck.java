@@ -83,11 +83,10 @@ final class HealthCheck {
   }
 
   private void finish(String problem, long waitedChecks) {
-    channel.submit(
-        () -> {
-          isRunning = false;
-          onResult(problem, waitedChecks);
-        });
+    channel.submit(() -> {
+      isRunning = false;
+      onResult(problem, waitedChecks);
+    });
   }
 
   /** An empty problem is a pass. */

@@ -65,11 +65,10 @@ final class HttpChannel extends ClientChannel {
   }
 
   private void send(Request request) {
-    WorkerPools.REQUESTS.execute(
-        () -> {
-          Answer answer = answer(request);
-          submit(() -> protocol.onAnswer(answer, System.nanoTime()));
-        });
+    WorkerPools.REQUESTS.execute(() -> {
+      Answer answer = answer(request);
+      submit(() -> protocol.onAnswer(answer, System.nanoTime()));
+    });
   }
 
   private Answer answer(Request request) {

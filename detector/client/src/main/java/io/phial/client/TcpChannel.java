@@ -129,12 +129,11 @@ final class TcpChannel extends ClientChannel implements TcpActions {
   private void failSoon(String why) {
     SocketChannel failed = socket;
     int node = wanted;
-    submit(
-        () -> {
-          if (socket == failed && wanted == node) {
-            onEnd(why, System.nanoTime());
-          }
-        });
+    submit(() -> {
+      if (socket == failed && wanted == node) {
+        onEnd(why, System.nanoTime());
+      }
+    });
   }
 
   private void onConnected(SocketChannel connected, SelectionKey key) {
@@ -172,12 +171,11 @@ final class TcpChannel extends ClientChannel implements TcpActions {
   }
 
   private void submitIfOpen(SelectionKey key, Runnable input) {
-    submit(
-        () -> {
-          if (key.isValid()) {
-            input.run();
-          }
-        });
+    submit(() -> {
+      if (key.isValid()) {
+        input.run();
+      }
+    });
   }
 
   private void onStep(TcpHandshake running, SelectionKey key, int awaited) {

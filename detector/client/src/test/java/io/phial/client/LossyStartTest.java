@@ -65,11 +65,10 @@ class LossyStartTest {
 
     @Override
     public void send(int node, byte[] data) {
-      carry(
-          () -> {
-            byte[] answer = answer(data);
-            carry(() -> protocol.onDatagram(node, answer, answer.length, nowNanos));
-          });
+      carry(() -> {
+        byte[] answer = answer(data);
+        carry(() -> protocol.onDatagram(node, answer, answer.length, nowNanos));
+      });
     }
 
     private void carry(Runnable arrival) {

@@ -49,17 +49,16 @@ record Annotations(
     all.putAll(onWorkload);
     Map<String, String> values = new TreeMap<>();
     List<String> problems = new ArrayList<>();
-    all.forEach(
-        (name, value) -> {
-          Predicate<String> isValid = OWN.get(name);
-          if (isValid != null && isValid.test(value)) {
-            values.put(name, value);
-          } else if (isValid != null) {
-            problems.add("the value of " + PREFIX + name + " is invalid");
-          } else if (onWorkload.containsKey(name)) {
-            problems.add(PREFIX + name + " is unknown, or belongs on the pod template");
-          }
-        });
+    all.forEach((name, value) -> {
+      Predicate<String> isValid = OWN.get(name);
+      if (isValid != null && isValid.test(value)) {
+        values.put(name, value);
+      } else if (isValid != null) {
+        problems.add("the value of " + PREFIX + name + " is invalid");
+      } else if (onWorkload.containsKey(name)) {
+        problems.add(PREFIX + name + " is unknown, or belongs on the pod template");
+      }
+    });
     boolean isAsked = !all.isEmpty() || Pod.agentOf(template).has("/name");
     return new Annotations(
         isAsked,
@@ -99,12 +98,11 @@ record Annotations(
     Map<String, String> own = new TreeMap<>();
     object
         .map("/metadata/annotations")
-        .forEach(
-            (key, value) -> {
-              if (key.startsWith(PREFIX)) {
-                own.put(key.substring(PREFIX.length()), value.strip());
-              }
-            });
+        .forEach((key, value) -> {
+          if (key.startsWith(PREFIX)) {
+            own.put(key.substring(PREFIX.length()), value.strip());
+          }
+        });
     own.keySet().removeAll(SILENT);
     own.remove("inject", "false");
     own.remove("eject", "false");

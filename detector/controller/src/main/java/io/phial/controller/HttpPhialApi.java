@@ -101,13 +101,12 @@ final class HttpPhialApi implements PhialApi {
       List<JsonView> rows = JsonView.parse(send("GET", "clients", query, "")).list("/clients");
       rows.stream()
           .filter(row -> !row.text("/machine").isEmpty())
-          .forEach(
-              row ->
-                  pods.add(
-                      new DeadPod(
-                          row.text("/id"),
-                          !row.text("/evidence").equals("REPORTED"),
-                          row.text("/reason").contains(PodIds.NOT_WATCHED))));
+          .forEach(row ->
+              pods.add(
+                  new DeadPod(
+                      row.text("/id"),
+                      !row.text("/evidence").equals("REPORTED"),
+                      row.text("/reason").contains(PodIds.NOT_WATCHED))));
       if (rows.size() < PAGE) {
         break;
       }

@@ -156,9 +156,8 @@ final class KubernetesWatch {
   }
 
   private KubernetesSnapshot snapshot(long nowMillis) {
-    stores.forEach(
-        store ->
-            store.deleted.values().removeIf(one -> nowMillis - one.deletedMillis > DELETED_MILLIS));
+    stores.forEach(store ->
+        store.deleted.values().removeIf(one -> nowMillis - one.deletedMillis > DELETED_MILLIS));
     List<Workload> all = new ArrayList<>();
     workloads.forEach(store -> store.present().forEach(all::add));
     jobs.deleted.values().forEach(one -> all.add(one.value.deletedAt(one.deletedMillis)));

@@ -113,10 +113,9 @@ record Pod(
   private static boolean isInitialising(JsonView pod) {
     return pod.list("/spec/initContainers").stream()
         .filter(one -> !one.has("/restartPolicy"))
-        .anyMatch(
-            one ->
-                pod.find("/status/initContainerStatuses", "name", one.text("/name"))
-                    .has("/state/running"));
+        .anyMatch(one ->
+            pod.find("/status/initContainerStatuses", "name", one.text("/name"))
+                .has("/state/running"));
   }
 
   /** Returns whether the kubelet has ended it for lack of resources. A drain deletes it instead. */
@@ -141,18 +140,16 @@ record Pod(
   private static @Nullable Crash latestCrash(
       List<JsonView> containers, String pod, boolean mustRunOn) {
     return containers.stream()
-        .flatMap(
-            one ->
-                Stream.of(one.at("/state/terminated"), one.at("/lastState/terminated"))
-                    .filter(end -> end.has("/exitCode"))
-                    .map(end -> crash(one, end, pod)))
+        .flatMap(one ->
+            Stream.of(one.at("/state/terminated"), one.at("/lastState/terminated"))
+                .filter(end -> end.has("/exitCode"))
+                .map(end -> crash(one, end, pod)))
         // A program that handles SIGTERM ends with 0 when its liveness probe has failed.
-        .filter(
-            crash ->
-                crash.exitCode != 0
-                    || (mustRunOn
-                        && crash.isRepeated()
-                        && crash.ranMillis < ProtocolTimes.CRASH_LOOP_RESET_NANOS / Nanos.MILLI))
+        .filter(crash ->
+            crash.exitCode != 0
+                || (mustRunOn
+                    && crash.isRepeated()
+                    && crash.ranMillis < ProtocolTimes.CRASH_LOOP_RESET_NANOS / Nanos.MILLI))
         .max(Comparator.comparingLong(Crash::atMillis))
         .orElse(null);
   }
@@ -211,11 +208,10 @@ record Pod(
     }
     return containers.stream()
         .filter(one -> one.has("/state/running") && !one.is("/ready"))
-        .map(
-            one ->
-                one.text("/name").equals(AGENT)
-                    ? "not ready: pod " + name + " does not pass the check of its sidecar"
-                    : "not ready: " + named(one, name))
+        .map(one ->
+            one.text("/name").equals(AGENT)
+                ? "not ready: pod " + name + " does not pass the check of its sidecar"
+                : "not ready: " + named(one, name))
         .findFirst()
         .orElse("not ready: pod " + name + " is " + pod.text("/status/phase"));
   }

@@ -213,20 +213,18 @@ final class Reconciler {
   /** If the nodes refuse this too, the controller itself is failing. */
   private void complainOfNamespaces(long nowMillis) throws IOException {
     Map<String, String> reasons = new TreeMap<>();
-    refusals.forEach(
-        (id, refusal) -> {
-          if (id.endsWith("/" + UNWATCHED)) {
-            reasons.put(ClientIds.tenant(id), refusal.reason);
-          }
-        });
-    backoffs.forEach(
-        (namespace, backoff) -> {
-          // A failure that was not repeated just now may be over.
-          boolean isCurrent = requests.of(namespace) > 0 || stored.containsKey(UNREPORTED);
-          if (isCurrent && nowMillis - backoff.sinceMillis > PAUSE_MILLIS_MAX) {
-            reasons.put(namespace, backoff.reason);
-          }
-        });
+    refusals.forEach((id, refusal) -> {
+      if (id.endsWith("/" + UNWATCHED)) {
+        reasons.put(ClientIds.tenant(id), refusal.reason);
+      }
+    });
+    backoffs.forEach((namespace, backoff) -> {
+      // A failure that was not repeated just now may be over.
+      boolean isCurrent = requests.of(namespace) > 0 || stored.containsKey(UNREPORTED);
+      if (isCurrent && nowMillis - backoff.sinceMillis > PAUSE_MILLIS_MAX) {
+        reasons.put(namespace, backoff.reason);
+      }
+    });
     complaints.remove(UNREPORTED);
     List<String> all =
         reasons.entrySet().stream()
@@ -252,14 +250,13 @@ final class Reconciler {
     Set<String> others = new HashSet<>();
     listing
         .options()
-        .forEach(
-            (id, options) -> {
-              if (ID.equals(options.get(MANAGED_BY))) {
-                stored.put(id, options);
-              } else {
-                others.add(id);
-              }
-            });
+        .forEach((id, options) -> {
+          if (ID.equals(options.get(MANAGED_BY))) {
+            stored.put(id, options);
+          } else {
+            others.add(id);
+          }
+        });
     expectedByOthers = others;
   }
 
@@ -367,9 +364,8 @@ final class Reconciler {
     } else {
       List<Service> namesakes =
           named.stream()
-              .filter(
-                  one ->
-                      !one.name().isAlias() && one.kind() != first.kind() && !group.contains(one))
+              .filter(one ->
+                  !one.name().isAlias() && one.kind() != first.kind() && !group.contains(one))
               .toList();
       expect(id, services.options(id, group, namesakes, cluster, before, nowMillis));
     }
@@ -478,9 +474,8 @@ final class Reconciler {
         (dead.isUnwatched() ? unwatched : reported).add(pod.get());
       } else if (!expectedByOthers.contains(id)
           && pod.stream()
-              .allMatch(
-                  it ->
-                      it.owner().startsWith("DaemonSet ") && cluster.machineOf(it).isCordoned())) {
+              .allMatch(it ->
+                  it.owner().startsWith("DaemonSet ") && cluster.machineOf(it).isCordoned())) {
         deleted.add(id);
       } else {
         pod.ifPresent(silent::add);

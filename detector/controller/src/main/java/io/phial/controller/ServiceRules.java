@@ -365,10 +365,9 @@ final class ServiceRules {
     // Daemons stay on a machine that was drained and switched off, and start again with it.
     List<Pod> pods =
         present.stream()
-            .filter(
-                pod ->
-                    isWell(pod, cluster, nowMillis)
-                        || !isSwitchedOff(service, pod, cluster.machineOf(pod), nowMillis))
+            .filter(pod ->
+                isWell(pod, cluster, nowMillis)
+                    || !isSwitchedOff(service, pod, cluster.machineOf(pod), nowMillis))
             .toList();
     int replicas = service.replicas() - (present.size() - pods.size());
     KubernetesSnapshot.Machine before = cluster.machines().get(machineBefore);
@@ -377,11 +376,10 @@ final class ServiceRules {
     Map<Boolean, List<Pod>> byLoss =
         pods.stream()
             .collect(
-                Collectors.partitioningBy(
-                    pod ->
-                        pod.machine().isEmpty()
-                            ? lacksRoom
-                            : isLost(pod, service, cluster, nowMillis)));
+                Collectors.partitioningBy(pod ->
+                    pod.machine().isEmpty()
+                        ? lacksRoom
+                        : isLost(pod, service, cluster, nowMillis)));
     List<Pod> own = byLoss.getOrDefault(false, List.of());
     List<Pod> lost = new ArrayList<>(byLoss.getOrDefault(true, List.of()));
     int ownReplicas = replicas - lost.size();
@@ -473,10 +471,9 @@ final class ServiceRules {
   void onJobs(KubernetesSnapshot cluster) {
     groupsOfJobs =
         cluster.pods().entrySet().stream()
-            .filter(
-                one ->
-                    one.getKey().startsWith("Job ")
-                        && one.getValue().stream().anyMatch(Pod::hasSidecar))
+            .filter(one ->
+                one.getKey().startsWith("Job ")
+                    && one.getValue().stream().anyMatch(Pod::hasSidecar))
             .map(one -> one.getKey().replaceAll("^Job |-\\d{8}$", ""))
             .collect(Collectors.toSet());
   }
@@ -488,11 +485,10 @@ final class ServiceRules {
   /** Says that a pod gets traffic although its team has asked for its ejection, or nothing. */
   private String notEjected(List<Pod> pods, long nowMillis) {
     return deadFor(EJECTION_MILLIS, pods.stream().filter(Pod::mayBeEjected), nowMillis)
-        .map(
-            pod ->
-                "not ejected: pod "
-                    + pod
-                    + " is DEAD, but stays in its Service; its sidecar's log says why")
+        .map(pod ->
+            "not ejected: pod "
+                + pod
+                + " is DEAD, but stays in its Service; its sidecar's log says why")
         .orElse("");
   }
 

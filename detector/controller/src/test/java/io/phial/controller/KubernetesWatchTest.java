@@ -21,7 +21,8 @@ class KubernetesWatchTest {
   private static final String ODD =
       """
       {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a", "managedFields": [{"fieldsV1": %s}]},
-       "spec": {"volumes": [{"emptyDir": {}, "flexVolume": {"options": {"%s": ""}}}]}}"""
+       "spec": {"volumes": [{"emptyDir": {}, "flexVolume": {"options": {"%s": ""}}}]}}\
+      """
           .formatted("{\"f:a\":".repeat(9_000) + "{}" + "}".repeat(9_000), "k".repeat(60_000));
 
   @Test

@@ -65,12 +65,11 @@ final class Recording {
       return new String(file.readAllBytes(), UTF_8)
           .lines()
           .map(JsonView::parse)
-          .map(
-              line -> {
-                String kind = List.copyOf(line.node().propertyNames()).get(2);
-                return new Step(
-                    line.text("/track"), line.number("/at", 0), kind, line.node().path(kind));
-              })
+          .map(line -> {
+            String kind = List.copyOf(line.node().propertyNames()).get(2);
+            return new Step(
+                line.text("/track"), line.number("/at", 0), kind, line.node().path(kind));
+          })
           .collect(Collectors.groupingBy(Step::track));
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -157,26 +157,25 @@ final class Week implements PhialApi {
         .entrySet()
         .removeIf(it -> !it.getValue().isNews() && !interest.groups().contains(it.getKey()));
     List<HealthSurvey.Group> groups = new ArrayList<>();
-    expected.forEach(
-        (id, options) -> {
-          if (options.containsKey("min")) {
-            int count =
-                options.containsKey("live") ? number(options, "live") : live.getOrDefault(id, 0);
-            var managed =
-                new HealthSurvey.Managed(
-                    Reconciler.ID,
-                    options.getOrDefault("fault", ""),
-                    number(options, "failing"),
-                    options.containsKey("critical"),
-                    options.getOrDefault("machine", ""),
-                    options.containsKey("live") ? -1 : number(options, "ready"),
-                    List.of(options.getOrDefault("unready", "").split(",", -1)),
-                    BeatLine.millis(options.getOrDefault("replace-within", "2m")));
-            groups.add(
-                new HealthSurvey.Group(
-                    id, id + "/", number(options, "min"), count, true, false, managed));
-          }
-        });
+    expected.forEach((id, options) -> {
+      if (options.containsKey("min")) {
+        int count =
+            options.containsKey("live") ? number(options, "live") : live.getOrDefault(id, 0);
+        var managed =
+            new HealthSurvey.Managed(
+                Reconciler.ID,
+                options.getOrDefault("fault", ""),
+                number(options, "failing"),
+                options.containsKey("critical"),
+                options.getOrDefault("machine", ""),
+                options.containsKey("live") ? -1 : number(options, "ready"),
+                List.of(options.getOrDefault("unready", "").split(",", -1)),
+                BeatLine.millis(options.getOrDefault("replace-within", "2m")));
+        groups.add(
+            new HealthSurvey.Group(
+                id, id + "/", number(options, "min"), count, true, false, managed));
+      }
+    });
     Map<String, Health> watched = new HashMap<>();
     Map<String, ScanResult.Explanation> reasons = new HashMap<>();
     List<FailureCounts.Count> failing = new ArrayList<>();

@@ -91,18 +91,17 @@ final class WeekRules {
       log("FINDING");
       List<String> apps =
           cluster.apps.stream()
-              .map(
-                  it ->
-                      String.format(
-                          Locale.ROOT,
-                          "%s %s sidecars=%s recreated=%s replicas=%d min=%d start=%d",
-                          it.name,
-                          it.kind,
-                          it.hasSidecars,
-                          it.isRecreated,
-                          it.replicas,
-                          it.givenMin,
-                          it.startSeconds))
+              .map(it ->
+                  String.format(
+                      Locale.ROOT,
+                      "%s %s sidecars=%s recreated=%s replicas=%d min=%d start=%d",
+                      it.name,
+                      it.kind,
+                      it.hasSidecars,
+                      it.isRecreated,
+                      it.replicas,
+                      it.givenMin,
+                      it.startSeconds))
               .toList();
       finding =
           rule
@@ -235,17 +234,15 @@ final class WeekRules {
         && cluster.hosts.stream()
             .filter(
                 host -> host.loss != null && alert.openedAtMillis() - host.loss.fromMillis < MINUTE)
-            .map(
-                host ->
-                    cluster.podsOn(host).stream()
-                        .filter(
-                            pod ->
-                                pod.app.hasSidecars
-                                    && (pod.app.subject().equals(alert.subject())
-                                        || (!pod.isDeleted && !hasOwnCause(pod.app))))
-                        .map(pod -> pod.app.subject())
-                        .distinct()
-                        .toList())
+            .map(host ->
+                cluster.podsOn(host).stream()
+                    .filter(pod ->
+                        pod.app.hasSidecars
+                            && (pod.app.subject().equals(alert.subject())
+                                || (!pod.isDeleted && !hasOwnCause(pod.app))))
+                    .map(pod -> pod.app.subject())
+                    .distinct()
+                    .toList())
             .anyMatch(subjects -> subjects.equals(List.of(alert.subject())));
   }
 
@@ -298,10 +295,9 @@ final class WeekRules {
     boolean isBusy =
         hasCause()
             || cluster.apps.stream()
-                .anyMatch(
-                    app ->
-                        app.pods(Replica::isServing).size() < app.replicas
-                            && cluster.hosts.stream().noneMatch(it -> it.isOff));
+                .anyMatch(app ->
+                    app.pods(Replica::isServing).size() < app.replicas
+                        && cluster.hosts.stream().noneMatch(it -> it.isOff));
     calmMillis = isBusy ? nowMillis : calmMillis;
     for (Alert alert : paged.values()) {
       require(nowMillis - calmMillis < END_MILLIS, "an alert that does not end", alert.subject());

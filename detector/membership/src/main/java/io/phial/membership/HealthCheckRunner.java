@@ -83,13 +83,9 @@ final class HealthCheckRunner extends VerticleBase {
     steps = 0;
     result =
         CompletableFuture.supplyAsync(check, thread)
-            .thenCompose(
-                stage ->
-                    stage.thenApply(
-                        value ->
-                            Boolean.FALSE.equals(value)
-                                ? "the health check has returned false"
-                                : ""))
+            .thenCompose(stage ->
+                stage.thenApply(value ->
+                    Boolean.FALSE.equals(value) ? "the health check has returned false" : ""))
             .exceptionally(e -> "the health check has failed: " + e.getCause());
   }
 }

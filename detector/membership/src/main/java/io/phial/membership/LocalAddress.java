@@ -129,12 +129,9 @@ record LocalAddress(
     return Stream.concat(seeds.stream(), hasOwnName ? Stream.of(FAR_AWAY) : Stream.empty())
         .flatMap(LocalAddress::sourceFor)
         .min(Comparator.comparing(InetAddress::isLoopbackAddress))
-        .orElseThrow(
-            () ->
-                new JoinException(
-                    "this machine has no route to "
-                        + seeds
-                        + ": check the seeds, or set the host"));
+        .orElseThrow(() ->
+            new JoinException(
+                "this machine has no route to " + seeds + ": check the seeds, or set the host"));
   }
 
   /** Connecting a datagram socket sends nothing, but makes the kernel choose a route. */

@@ -150,12 +150,11 @@ final class LocalMember implements Membership {
 
   @Override
   public CompletableFuture<Boolean> remove(String id) {
-    return ask(
-        result ->
-            gossip
-                .loop()
-                .declareGone(id, "the application has removed it")
-                .onSuccess(result::complete));
+    return ask(result ->
+        gossip
+            .loop()
+            .declareGone(id, "the application has removed it")
+            .onSuccess(result::complete));
   }
 
   @Override
@@ -258,14 +257,13 @@ final class LocalMember implements Membership {
     if (isClosing.compareAndSet(false, true)) {
       list.onClosed();
       unanswered.forEach(fail -> fail.accept(CLOSED));
-      NEW_THREAD.execute(
-          () -> {
-            Joiner.tryStep(gossip.loop()::leave);
-            list.cancelHandlers();
-            Joiner.tryStep(gossip.vertx()::close);
-            closed.complete(null);
-            tasks.add(() -> {}); // wakes the handlers' thread, so that it ends
-          });
+      NEW_THREAD.execute(() -> {
+        Joiner.tryStep(gossip.loop()::leave);
+        list.cancelHandlers();
+        Joiner.tryStep(gossip.vertx()::close);
+        closed.complete(null);
+        tasks.add(() -> {}); // wakes the handlers' thread, so that it ends
+      });
     }
     return closed.copy();
   }

@@ -38,14 +38,13 @@ public final class VertxMembership extends VerticleBase {
     // A future of the caller's context would never complete if Vert.x closed meanwhile.
     Promise<Membership> result = Promise.promise();
     var unused =
-        link.joined.whenComplete(
-            (member, failure) -> {
-              try {
-                caller.runOnContext(v -> result.complete(member, failure));
-              } catch (RejectedExecutionException e) {
-                result.complete(member, failure);
-              }
-            });
+        link.joined.whenComplete((member, failure) -> {
+          try {
+            caller.runOnContext(v -> result.complete(member, failure));
+          } catch (RejectedExecutionException e) {
+            result.complete(member, failure);
+          }
+        });
     vertx
         .deployVerticle(link)
         .onFailure(e -> link.leave())

@@ -60,11 +60,10 @@ class LeakTest {
   private static void joinAndClose(Vertx vertx, int seed) throws Exception {
     List<Future<Void>> closed =
         IntStream.rangeClosed(1, AT_ONCE)
-            .mapToObj(
-                i ->
-                    i % 2 == 0
-                        ? Future.fromCompletionStage(Membership.join(options(seed + i, seed)))
-                        : VertxMembership.join(vertx, options(seed + i, seed)))
+            .mapToObj(i ->
+                i % 2 == 0
+                    ? Future.fromCompletionStage(Membership.join(options(seed + i, seed)))
+                    : VertxMembership.join(vertx, options(seed + i, seed)))
             .map(joined -> joined.compose(member -> Future.fromCompletionStage(member.close())))
             .toList();
     await(Future.all(closed));

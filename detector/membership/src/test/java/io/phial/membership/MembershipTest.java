@@ -61,10 +61,9 @@ class MembershipTest {
 
   private Membership joinOn(Context context) throws Exception {
     return await(
-        Future.<Membership>future(
-            joined ->
-                context.runOnContext(
-                    v -> VertxMembership.join(vertx, options("a")).onComplete(joined))));
+        Future.<Membership>future(joined ->
+            context.runOnContext(
+                v -> VertxMembership.join(vertx, options("a")).onComplete(joined))));
   }
 
   private Membership plain(MembershipOptions options) {
@@ -84,16 +83,13 @@ class MembershipTest {
     Membership b = join(options("b").setMetadata(Map.of("role", "reader")));
     until("a to see b", () -> sees(a, "b", ALIVE));
     List<String> told = new CopyOnWriteArrayList<>();
-    context.runOnContext(
-        v ->
-            a.listen(
-                event -> {
-                  Member member = event.member();
-                  if (context.equals(Vertx.currentContext())
-                      && member.state() != MemberState.SUSPECT) {
-                    told.add(member.id() + " " + member.state() + " " + member.metadata());
-                  }
-                }));
+    context.runOnContext(v ->
+        a.listen(event -> {
+          Member member = event.member();
+          if (context.equals(Vertx.currentContext()) && member.state() != MemberState.SUSPECT) {
+            told.add(member.id() + " " + member.state() + " " + member.metadata());
+          }
+        }));
     until("the present members", () -> told.size() >= 2);
     b.updateMetadata(Map.of("role", "writer"));
     until("the new role", () -> told.contains("b ALIVE {role=writer}"));
@@ -145,11 +141,10 @@ class MembershipTest {
     Membership a = plain(options("a").setExecutor(task -> new Thread(task).start()));
     List<String> told = new CopyOnWriteArrayList<>();
     a.listen(event -> blocker.acquireUninterruptibly());
-    a.listen(
-        event -> {
-          told.add(event.member().id());
-          throw new IllegalStateException("a listener's own fault");
-        });
+    a.listen(event -> {
+      told.add(event.member().id());
+      throw new IllegalStateException("a listener's own fault");
+    });
     join(options("b"));
     until("both events", () -> told.containsAll(List.of("a", "b")));
   }
@@ -161,12 +156,10 @@ class MembershipTest {
     Membership b =
         join(
             options("b")
-                .setHealthCheck(
-                    () ->
-                        isWell.get()
-                            ? CompletableFuture.completedFuture(null)
-                            : CompletableFuture.failedFuture(
-                                new IllegalStateException("not ready"))));
+                .setHealthCheck(() ->
+                    isWell.get()
+                        ? CompletableFuture.completedFuture(null)
+                        : CompletableFuture.failedFuture(new IllegalStateException("not ready"))));
     until("a to list b", () -> sees(a, "b", UNREACHABLE));
     assertThat(a.members().get(1).reason()).contains("health check");
     assertThat(owners(b)).containsOnly("a");
@@ -187,11 +180,10 @@ class MembershipTest {
     Membership a = joinOn(context);
     List<MemberState> told = new CopyOnWriteArrayList<>();
     CompletableFuture<Void> drained = new CompletableFuture<>();
-    context.runOnContext(
-        v -> {
-          a.listen(event -> told.add(event.member().state()));
-          blocker.acquireUninterruptibly();
-        });
+    context.runOnContext(v -> {
+      a.listen(event -> told.add(event.member().state()));
+      blocker.acquireUninterruptibly();
+    });
     until("the blocked context", blocker::hasQueuedThreads);
 
     a.close().join();
@@ -371,11 +363,10 @@ class MembershipTest {
     until("a to see b", () -> sees(a, "b", ALIVE));
     assertThat(
             IntStream.range(0, 50)
-                .mapToObj(
-                    i ->
-                        a.ownerOf("key" + i, it -> it.metadata().containsKey("role"))
-                            .orElseThrow()
-                            .id()))
+                .mapToObj(i ->
+                    a.ownerOf("key" + i, it -> it.metadata().containsKey("role"))
+                        .orElseThrow()
+                        .id()))
         .containsOnly("b");
     assertThat(a.ownerOf("key", it -> false)).isEmpty();
   }

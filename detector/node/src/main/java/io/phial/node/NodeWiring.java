@@ -199,13 +199,12 @@ final class NodeWiring {
             replicatedStore,
             expectations,
             task ->
-                shards.command(
-                    (own, now) ->
-                        task.accept(
-                            new PrefixPurge.Turn(
-                                own.owner(),
-                                (millis, next) ->
-                                    own.later(millis, (same, then) -> next.accept(then))))));
+                shards.command((own, now) ->
+                    task.accept(
+                        new PrefixPurge.Turn(
+                            own.owner(),
+                            (millis, next) ->
+                                own.later(millis, (same, then) -> next.accept(then))))));
     certificates = new CertificateExpiries(replicatedStore, expectations);
     var probePort =
         new ProbeWiring(
@@ -424,13 +423,12 @@ final class NodeWiring {
         .load()
         .compose(opened -> replication.recordPrevious(uptime))
         .compose(opened -> SavedNodeState.read(database).map(read -> saved = read))
-        .onSuccess(
-            loaded -> {
-              new ExpectedClients(
-                      expectations, shards.all().stream().map(NodeWiring::offering).toList())
-                  .start(replicatedStore.loop());
-              replicatedStore.loop().every(1_000, this::followReplication);
-            })
+        .onSuccess(loaded -> {
+          new ExpectedClients(
+                  expectations, shards.all().stream().map(NodeWiring::offering).toList())
+              .start(replicatedStore.loop());
+          replicatedStore.loop().every(1_000, this::followReplication);
+        })
         .compose(loaded -> alerts.load())
         .onSuccess(loaded -> shards.start())
         .compose(started -> startRecording());
@@ -480,10 +478,8 @@ final class NodeWiring {
       shards.command((shard, now) -> shard.shard().blind().catchingUp(isBehind, now));
     }
     gossip.all().ids(PeerState.SUSPECT, PeerState.UNREACHABLE).stream()
-        .filter(
-            id ->
-                !id.equals(config.node().id())
-                    && replicatedStore.nodes().whoDeclaredGone(id) != null)
+        .filter(id ->
+            !id.equals(config.node().id()) && replicatedStore.nodes().whoDeclaredGone(id) != null)
         .forEach(gossip::declareGone);
   }
 
@@ -503,11 +499,10 @@ final class NodeWiring {
     Path file = Path.of(config.get(Settings.NODE_RECORD));
     return vertx
         .executeBlocking(() -> ArrivalCsvRecorder.open(file, ArrivalCsvRecorder.BYTES_MAX, meters))
-        .onSuccess(
-            opened -> {
-              recorder = opened;
-              shards.all().forEach(shard -> shard.offer((c, at) -> c.shard().listen(opened)));
-            })
+        .onSuccess(opened -> {
+          recorder = opened;
+          shards.all().forEach(shard -> shard.offer((c, at) -> c.shard().listen(opened)));
+        })
         .mapEmpty();
   }
 

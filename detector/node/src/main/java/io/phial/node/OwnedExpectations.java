@@ -136,19 +136,18 @@ final class OwnedExpectations {
         now != null
             ? Future.succeededFuture()
             : probesFollow.compose(stopped -> retire(id, fact.text().state()));
-    retired.onComplete(
-        done ->
-            replicatedStore
-                .loop()
-                .later(
-                    0,
-                    () -> {
-                      retiring.remove(id);
-                      if (done.succeeded() && fact.equals(replicatedStore.fact(KIND, id))) {
-                        replicatedStore.remove(KIND, id, "");
-                        replicatedStore.remove(CertificateExpiries.KIND, id, "");
-                      }
-                    }));
+    retired.onComplete(done ->
+        replicatedStore
+            .loop()
+            .later(
+                0,
+                () -> {
+                  retiring.remove(id);
+                  if (done.succeeded() && fact.equals(replicatedStore.fact(KIND, id))) {
+                    replicatedStore.remove(KIND, id, "");
+                    replicatedStore.remove(CertificateExpiries.KIND, id, "");
+                  }
+                }));
   }
 
   /** Fails if it must be repeated. */
@@ -165,9 +164,8 @@ final class OwnedExpectations {
             : Report.Goodbye.retire(id);
     return reports
         .request(goodbye)
-        .expecting(
-            reply ->
-                !(reply instanceof Reply.Refused) && !(isProbe && reply == Reply.Status.OUTDATED))
+        .expecting(reply ->
+            !(reply instanceof Reply.Refused) && !(isProbe && reply == Reply.Status.OUTDATED))
         .compose(reply -> retireAlerts.apply(id));
   }
 }

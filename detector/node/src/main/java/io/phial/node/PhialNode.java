@@ -138,13 +138,12 @@ public final class PhialNode implements NodeHandle {
     wiring.ingressProblems(ingresses::problems);
     ingresses.attachTo(api, wiring.expectationsApi());
     admin = new AdminApi(config.log().level(), view.formatLevel()::raise, wiring.alerts()::test);
-    admin.history(
-        (action, author) ->
-            AdminWriter.record(
-                replication.replicatedStore,
-                "",
-                action + " (at node " + config.node().id() + ")",
-                author));
+    admin.history((action, author) ->
+        AdminWriter.record(
+            replication.replicatedStore,
+            "",
+            action + " (at node " + config.node().id() + ")",
+            author));
     api.admin(admin);
     api.backups(
         new BackupApi(
@@ -174,14 +173,12 @@ public final class PhialNode implements NodeHandle {
         .start()
         .compose(started -> view.formatLevel().startAt(wiring.saved().formatLevel()))
         .compose(readable -> keys)
-        .compose(
-            loaded ->
-                ClientCertificateAuthorities.of(vertx)
-                    .watch(vertx, config.protocols().sockets(), metrics.registry()))
-        .compose(
-            started ->
-                vertx.executeBlocking(
-                    Executors.callable(() -> PemFiles.check(vertx, config.protocols()))))
+        .compose(loaded ->
+            ClientCertificateAuthorities.of(vertx)
+                .watch(vertx, config.protocols().sockets(), metrics.registry()))
+        .compose(started ->
+            vertx.executeBlocking(
+                Executors.callable(() -> PemFiles.check(vertx, config.protocols()))))
         .compose(usable -> openPorts())
         .compose(this::openGossip)
         // A node that cannot gossip with the others must not share their view store.
@@ -189,23 +186,21 @@ public final class PhialNode implements NodeHandle {
         .compose(found -> cluster.store().start())
         .compose(started -> gossip.confirmId())
         .compose(unique -> replication.onCaller(replication.replicatedStore.compareWallClocks()))
-        .andThen(
-            unique -> {
-              if (unique.succeeded()) {
-                startReplication();
-                wiring.startTimers();
-                ingresses.startBroker();
-              }
-            })
+        .andThen(unique -> {
+          if (unique.succeeded()) {
+            startReplication();
+            wiring.startTimers();
+            ingresses.startBroker();
+          }
+        })
         .compose(unique -> join())
         .compose(joined -> wiring.routing().whenLoaded())
-        .onSuccess(
-            joined -> {
-              wiring.queries().onStarted(wiring.routing()::isViewOutdated);
-              wiring.alerts().start();
-              wiring.startProbes();
-              watchSettings();
-            });
+        .onSuccess(joined -> {
+          wiring.queries().onStarted(wiring.routing()::isViewOutdated);
+          wiring.alerts().start();
+          wiring.startProbes();
+          watchSettings();
+        });
   }
 
   private void startReplication() {

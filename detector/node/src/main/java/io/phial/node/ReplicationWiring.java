@@ -114,10 +114,9 @@ final class ReplicationWiring implements Peers {
         ? Future.succeededFuture()
         : history
             .latest(UptimeRecorder.KIND, previous.node(), OWN_ROWS_READ)
-            .andThen(
-                read ->
-                    uptime.onPrevious(
-                        read.succeeded() ? read.result() : List.of(), previous.seenAtMillis()))
+            .andThen(read ->
+                uptime.onPrevious(
+                    read.succeeded() ? read.result() : List.of(), previous.seenAtMillis()))
             .otherwiseEmpty();
   }
 
@@ -155,11 +154,10 @@ final class ReplicationWiring implements Peers {
             body ->
                 replicatedStore
                     .loop()
-                    .call(
-                        () ->
-                            handler
-                                .apply(Json.decode(body.getBytes(), type))
-                                .map(ReplicationWiring::encode)));
+                    .call(() ->
+                        handler
+                            .apply(Json.decode(body.getBytes(), type))
+                            .map(ReplicationWiring::encode)));
   }
 
   /** Starts to replicate. Call it once the view store has started. */
@@ -172,13 +170,12 @@ final class ReplicationWiring implements Peers {
   private void prune() {
     disk.prune(pruner, replicatedStore.runningMillis())
         .otherwise(false)
-        .onSuccess(
-            hasMore -> {
-              // With a timer alone, a flood would fill as much as the disk can take meanwhile.
-              Promise<Void> due = disk.nextPruning(pruner);
-              replicatedStore.loop().later(hasMore ? 0 : PRUNE_MILLIS, due::tryComplete);
-              due.future().onSuccess(it -> prune());
-            });
+        .onSuccess(hasMore -> {
+          // With a timer alone, a flood would fill as much as the disk can take meanwhile.
+          Promise<Void> due = disk.nextPruning(pruner);
+          replicatedStore.loop().later(hasMore ? 0 : PRUNE_MILLIS, due::tryComplete);
+          due.future().onSuccess(it -> prune());
+        });
   }
 
   /**

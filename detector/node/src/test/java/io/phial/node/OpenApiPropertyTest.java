@@ -258,12 +258,11 @@ class OpenApiPropertyTest {
             .flatMap(
                 parameter -> values(parameter).map(text -> Map.entry(parameter.getName(), text)));
     return Combinators.combine(any.list().ofMaxSize(4), Arbitraries.of(0, 1, 8, 64, 2000))
-        .as(
-            (entries, bodyBytes) -> {
-              Map<String, String> parameters = new HashMap<>();
-              entries.forEach(entry -> parameters.put(entry.getKey(), entry.getValue()));
-              return new Call(operation.getOperationId(), parameters, bodyBytes);
-            });
+        .as((entries, bodyBytes) -> {
+          Map<String, String> parameters = new HashMap<>();
+          entries.forEach(entry -> parameters.put(entry.getKey(), entry.getValue()));
+          return new Call(operation.getOperationId(), parameters, bodyBytes);
+        });
   }
 
   private static Arbitrary<String> values(Parameter parameter) {
@@ -344,14 +343,13 @@ class OpenApiPropertyTest {
     Map<String, Location> places = new HashMap<>();
     operation.getParameters().forEach(known -> places.put(known.getName(), known.getIn()));
     call.parameters()
-        .forEach(
-            (name, value) -> {
-              if (places.get(name) == Location.HEADER) {
-                request.header(name, value);
-              } else if (places.get(name) != Location.PATH) {
-                uri.add(name + "=" + encode(value));
-              }
-            });
+        .forEach((name, value) -> {
+          if (places.get(name) == Location.HEADER) {
+            request.header(name, value);
+          } else if (places.get(name) != Location.PATH) {
+            uri.add(name + "=" + encode(value));
+          }
+        });
     if (places.get("id") == Location.QUERY && !call.parameters().containsKey("id")) {
       uri.add("id=" + id);
     }

@@ -67,12 +67,12 @@ class PaceUnderLoadTest {
         String.format(
             Locale.ROOT,
             """
-        import paho.mqtt.client as m
-        from paho.mqtt.properties import Properties; from paho.mqtt.packettypes import PacketTypes
-        c = m.Client("keeper", protocol=m.MQTTv5)
-        p = Properties(PacketTypes.CONNECT); p.UserProperty = ("phial-profile", "service")
-        c.connect("127.0.0.1", %d, keepalive=1, properties=p); c.loop_forever()
-        """,
+            import paho.mqtt.client as m
+            from paho.mqtt.properties import Properties; from paho.mqtt.packettypes import PacketTypes
+            c = m.Client("keeper", protocol=m.MQTTv5)
+            p = Properties(PacketTypes.CONNECT); p.UserProperty = ("phial-profile", "service")
+            c.connect("127.0.0.1", %d, keepalive=1, properties=p); c.loop_forever()
+            """,
             node.ports().mqtt());
     try (Program follower = Program.start(List.of(Program.PYTHON, "-u", "-c", http));
         Program keeper = Program.start(List.of(Program.PYTHON, "-u", "-c", mqtt))) {

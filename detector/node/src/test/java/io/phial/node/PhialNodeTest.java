@@ -203,12 +203,11 @@ class PhialNodeTest {
       await(own.stop());
     }
     List<String> stillOpen = new ArrayList<>();
-    ports.forEach(
-        (name, port) -> {
-          if (!isFree(Integer.parseInt(port))) {
-            stillOpen.add(name);
-          }
-        });
+    ports.forEach((name, port) -> {
+      if (!isFree(Integer.parseInt(port))) {
+        stillOpen.add(name);
+      }
+    });
     assertThat(stillOpen).isEmpty();
   }
 }

@@ -310,10 +310,9 @@ class PingUrlsTest {
             "needs a schedule",
             "a interval=1h" + good + ",b interval=1h" + good,
             "its own [secret-file")
-        .forEach(
-            (ids, problem) ->
-                assertThatThrownBy(() -> NodeFixture.config("n1", Map.of("expect.ids", ids)))
-                    .hasMessageContaining(problem)
-                    .hasMessageNotContaining("hunter2"));
+        .forEach((ids, problem) ->
+            assertThatThrownBy(() -> NodeFixture.config("n1", Map.of("expect.ids", ids)))
+                .hasMessageContaining(problem)
+                .hasMessageNotContaining("hunter2"));
   }
 }

@@ -213,13 +213,12 @@ class ProtectedClientsTest {
         Credentials.warningTo(warnings::add)
             .withCaFile(certificate)
             .applyTo(client(id, transport, "localhost"))
-            .tokenSupplier(
-                () -> {
-                  if (isDown.get()) {
-                    throw new ConnectException();
-                  }
-                  return token("shop/", 3_000);
-                });
+            .tokenSupplier(() -> {
+              if (isDown.get()) {
+                throw new ConnectException();
+              }
+              return token("shop/", 3_000);
+            });
     try (Phial phial = builder.connect()) {
       until("an ack", () -> phial.status().registered());
       isDown.set(true);
@@ -319,13 +318,11 @@ class ProtectedClientsTest {
     var pem =
         new PemKeyCertOptions().setCertPath(certificate.toString()).setKeyPath(key.toString());
     var server = vertx.createNetServer(new NetServerOptions().setSsl(tls).setKeyCertOptions(pem));
-    server.connectHandler(
-        socket ->
-            socket.handler(
-                data -> {
-                  received.append(data.toString());
-                  socket.write(reply);
-                }));
+    server.connectHandler(socket ->
+        socket.handler(data -> {
+          received.append(data.toString());
+          socket.write(reply);
+        }));
     return await(server.listen(0, "127.0.0.1")).actualPort();
   }
 

@@ -217,11 +217,11 @@ class QuietOverSocketsTest {
         String.format(
             Locale.ROOT,
             """
-        import paho.mqtt.client as m
-        c = m.Client("sleeper", protocol=m.MQTTv311)
-        c.connect("127.0.0.1", %d, keepalive=1); c.loop_start()
-        c.publish("phial/quiet/sleeper", "4s", qos=2).wait_for_publish(); c.disconnect()
-        """,
+            import paho.mqtt.client as m
+            c = m.Client("sleeper", protocol=m.MQTTv311)
+            c.connect("127.0.0.1", %d, keepalive=1); c.loop_start()
+            c.publish("phial/quiet/sleeper", "4s", qos=2).wait_for_publish(); c.disconnect()
+            """,
             node.ports().mqtt());
     Instant until = Instant.now().plus(SILENCE);
     List<String> python = List.of(Program.PYTHON, "-u", "-c", body);

@@ -192,13 +192,13 @@ class RealClientsTest {
         String.format(
             Locale.ROOT,
             """
-        import asyncio, websockets
-        async def main():
-            async with websockets.connect("%s") as a:
-                await a.send('{"from":"python"}'); print(await a.recv())
-                await asyncio.sleep(60)
-        asyncio.run(main())
-        """,
+            import asyncio, websockets
+            async def main():
+                async with websockets.connect("%s") as a:
+                    await a.send('{"from":"python"}'); print(await a.recv())
+                    await asyncio.sleep(60)
+            asyncio.run(main())
+            """,
             url + "python-ws");
     try (Program client = Program.start(List.of(Program.PYTHON, "-u", "-c", body))) {
       untilLast(node, "python-ws", "ALIVE");

@@ -70,14 +70,13 @@ class ReportedFailuresTest {
       }
       Phial phial = builder.connect();
       Runtime.getRuntime().addShutdownHook(new Thread(phial::close));
-      phial.run(
-          () -> {
-            if (args[0].equals("throws")) {
-              throw new IllegalStateException("cannot start", new IOException("port is taken"));
-            }
-            phial.awaitRegistered(Duration.ofMinutes(1));
-            pool.submit(() -> new CompletableFuture<>().get()).get();
-          });
+      phial.run(() -> {
+        if (args[0].equals("throws")) {
+          throw new IllegalStateException("cannot start", new IOException("port is taken"));
+        }
+        phial.awaitRegistered(Duration.ofMinutes(1));
+        pool.submit(() -> new CompletableFuture<>().get()).get();
+      });
     }
   }
 

@@ -209,11 +209,10 @@ class ScheduledJobsTest {
     return json(node, "/v1/clients/" + id)
         .path("history")
         .valueStream()
-        .map(
-            past ->
-                past.path("verdict").asText()
-                    + " "
-                    + past.path("reason").asText().replaceAll("after [0-9.ms]+", "after T"))
+        .map(past ->
+            past.path("verdict").asText()
+                + " "
+                + past.path("reason").asText().replaceAll("after [0-9.ms]+", "after T"))
         .toList();
   }
 

@@ -128,12 +128,12 @@ class TlsTest {
             String.format(
                 Locale.ROOT,
                 """
-            s = dial(%d)
-            s.sendall(b"HEARTBEAT secret interval=10s\\n")
-            print(s.recv(100))
-            s.sendall(b"BYE\\n")
-            print(s.recv(100))
-            """,
+                s = dial(%d)
+                s.sendall(b"HEARTBEAT secret interval=10s\\n")
+                print(s.recv(100))
+                s.sendall(b"BYE\\n")
+                print(s.recv(100))
+                """,
                 PORTS.get("tcp.tls-port")))) {
       assertThat(say(client)).isEqualTo("b'ACK\\n'\nb'OK\\n'");
     }
@@ -147,10 +147,10 @@ class TlsTest {
             String.format(
                 Locale.ROOT,
                 """
-            s = dial(%d)
-            s.sendall(b"GET /livez HTTP/1.0\\r\\n\\r\\n")
-            print(s.recv(15))
-            """,
+                s = dial(%d)
+                s.sendall(b"GET /livez HTTP/1.0\\r\\n\\r\\n")
+                print(s.recv(15))
+                """,
                 PORTS.get("http.tls-port")))) {
       assertThat(say(client)).isEqualTo("b'HTTP/1.0 200 OK'");
     }
@@ -163,12 +163,12 @@ class TlsTest {
             String.format(
                 Locale.ROOT,
                 """
-            s = dial(%d)
-            s.sendall(b"GET /v1/beat?id=page HTTP/1.1\\r\\nhost: x\\r\\nupgrade: websocket\\r\\n"
-                b"connection: upgrade\\r\\nsec-websocket-version: 13\\r\\n"
-                b"sec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\\r\\n\\r\\n")
-            print(s.recv(12))
-            """,
+                s = dial(%d)
+                s.sendall(b"GET /v1/beat?id=page HTTP/1.1\\r\\nhost: x\\r\\nupgrade: websocket\\r\\n"
+                    b"connection: upgrade\\r\\nsec-websocket-version: 13\\r\\n"
+                    b"sec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\\r\\n\\r\\n")
+                print(s.recv(12))
+                """,
                 PORTS.get("websocket.tls-port")))) {
       assertThat(say(client)).isEqualTo("b'HTTP/1.1 101'");
     }
@@ -181,10 +181,10 @@ class TlsTest {
             String.format(
                 Locale.ROOT,
                 """
-            s = dial(%d)
-            s.sendall(bytes([16, 14, 0, 4]) + b"MQTT" + bytes([4, 2, 0, 60, 0, 2]) + b"mq")
-            print(s.recv(4).hex())
-            """,
+                s = dial(%d)
+                s.sendall(bytes([16, 14, 0, 4]) + b"MQTT" + bytes([4, 2, 0, 60, 0, 2]) + b"mq")
+                print(s.recv(4).hex())
+                """,
                 PORTS.get("mqtt.tls-port")))) {
       assertThat(say(client)).isEqualTo("20020000");
     }

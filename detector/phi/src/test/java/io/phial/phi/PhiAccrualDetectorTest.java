@@ -111,11 +111,10 @@ class PhiAccrualDetectorTest {
     long start = now;
     IntStream.range(0, 100_000)
         .parallel()
-        .forEach(
-            i -> {
-              shared.heartbeat();
-              assertThat(shared.phi()).isFinite();
-            });
+        .forEach(i -> {
+          shared.heartbeat();
+          assertThat(shared.phi()).isFinite();
+        });
     assertThat(now - start).isEqualTo(200_000 * SECOND);
   }
 

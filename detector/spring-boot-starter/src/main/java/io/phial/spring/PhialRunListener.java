@@ -47,11 +47,10 @@ final class PhialRunListener implements SpringApplicationRunListener {
   public void ready(ConfigurableApplicationContext ready, Duration timeTaken) {
     var next = Thread.currentThread().getUncaughtExceptionHandler();
     Thread.currentThread()
-        .setUncaughtExceptionHandler(
-            (thread, failure) -> {
-              failureOfMain = failure;
-              next.uncaughtException(thread, failure);
-            });
+        .setUncaughtExceptionHandler((thread, failure) -> {
+          failureOfMain = failure;
+          next.uncaughtException(thread, failure);
+        });
     if (reporter != null && isWeb()) {
       reporter.start(ready);
     }
@@ -91,10 +90,8 @@ final class PhialRunListener implements SpringApplicationRunListener {
 
   private static boolean isCalledFrom(String prefix) {
     return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames.anyMatch(
-                    f -> (f.getClassName() + "." + f.getMethodName()).startsWith(prefix)));
+        .walk(frames ->
+            frames.anyMatch(f -> (f.getClassName() + "." + f.getMethodName()).startsWith(prefix)));
   }
 
   /** Runs before the listeners that may fail the start or delay the shutdown. */

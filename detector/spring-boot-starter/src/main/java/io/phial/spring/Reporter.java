@@ -119,13 +119,12 @@ final class Reporter {
       if (thread.isShutdown()) {
         return;
       }
-      submit(
-          () -> {
-            if (watcher != null) {
-              watcher.close();
-            }
-            report.run();
-          });
+      submit(() -> {
+        if (watcher != null) {
+          watcher.close();
+        }
+        report.run();
+      });
       thread.shutdown();
     }
     try {
@@ -141,14 +140,13 @@ final class Reporter {
     if (thread.isShutdown()) {
       return;
     }
-    thread.execute(
-        () -> {
-          try {
-            work.run();
-          } catch (Exception | LinkageError e) {
-            LOG.error("Cannot use Phial; check the phial.* properties", e);
-          }
-        });
+    thread.execute(() -> {
+      try {
+        work.run();
+      } catch (Exception | LinkageError e) {
+        LOG.error("Cannot use Phial; check the phial.* properties", e);
+      }
+    });
   }
 
   private synchronized void monitor(String property, Supplier<String> status) {

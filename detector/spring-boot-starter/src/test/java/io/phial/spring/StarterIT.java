@@ -230,13 +230,12 @@ class StarterIT {
           () ->
               watcher
                   .group(name + "/")
-                  .thenApply(
-                      group ->
-                          String.join(
-                              "\n",
-                              group.clients().stream()
-                                  .map(c -> c.id() + " " + c.verdict() + " " + c.reason())
-                                  .toList()))
+                  .thenApply(group ->
+                      String.join(
+                          "\n",
+                          group.clients().stream()
+                              .map(c -> c.id() + " " + c.verdict() + " " + c.reason())
+                              .toList()))
                   .exceptionally(Throwable::toString)
                   .get());
     }

@@ -97,9 +97,8 @@ final class Conversations {
             "GET /v1/nodes HTTP/1.1\r\n",
             "GET /v1/events?after=0 HTTP/1.1\r\nlast-event-id: 5\r\n",
             "GET /readyz HTTP/1.1\r\n")
-        .map(
-            head ->
-                ascii(head + "host: localhost\r\n\r\n" + (head.contains("length") ? "abc" : "")))
+        .map(head ->
+            ascii(head + "host: localhost\r\n\r\n" + (head.contains("length") ? "abc" : "")))
         .toList();
   }
 

@@ -95,13 +95,12 @@ class ChaosAssertionsTest {
     for (String name : List.of("m1", "m2")) {
       cluster
           .member(name)
-          .observe(
-              () -> {
-                if (isBroken.get()) {
-                  throw new IOException("status 500");
-                }
-                return List.of("m1", "m2", "m3");
-              });
+          .observe(() -> {
+            if (isBroken.get()) {
+              throw new IOException("status 500");
+            }
+            return List.of("m1", "m2", "m3");
+          });
     }
     // Only an answer of the adapter restores this verdict.
     cluster.member("m1").report("m3", false);
@@ -140,10 +139,8 @@ class ChaosAssertionsTest {
         .hasMessageContaining(": m2 lacks 1, starting with [2]\n");
     cluster.kill(cluster.member("m2"), LONG);
     assertNothingLost(cluster, List.of(1, 2), has, LONG);
-    assertThatThrownBy(
-            () ->
-                assertNothingLost(
-                    cluster, List.of("a"), m -> List.of(m.httpGet("/")), Duration.ZERO))
+    assertThatThrownBy(() ->
+            assertNothingLost(cluster, List.of("a"), m -> List.of(m.httpGet("/")), Duration.ZERO))
         .hasMessageContaining("m1 did not answer");
   }
 

@@ -35,14 +35,13 @@ class WorkloadIT {
   @ChaosTest
   void shouldJudgeEachOutcome(Workload workload) throws Exception {
     Set<String> all = ConcurrentHashMap.newKeySet();
-    workload.startWrites(
-        (member, value) -> {
-          all.add(value);
-          if (member.name().equals("m3")) {
-            throw new IOException("timeout");
-          }
-          return member.name().equals("m1");
-        });
+    workload.startWrites((member, value) -> {
+      all.add(value);
+      if (member.name().equals("m3")) {
+        throw new IOException("timeout");
+      }
+      return member.name().equals("m1");
+    });
     Poll.until(LONG, () -> !only(all, "m2").isEmpty() && !only(all, "m3").isEmpty());
     workload.assertNothingLost(ZERO, m -> only(all, "m1"));
     workload.assertNothingLost(ZERO, m -> only(all, "m[13]"));

@@ -45,16 +45,14 @@ final class SpreadPlot {
         format(
             "<polyline points=\"%s\" fill=\"none\" stroke=\"#666\" stroke-dasharray=\"5 4\"/>\n",
             ideal));
-    shares.forEach(
-        (nodes, share) -> {
-          double x = x(nodes, most);
-          out.append(
-              format("<circle cx=\"%.1f\" cy=\"%.1f\" r=\"5\" fill=\"#0b62a4\"/>", x, y(share)));
-          out.append(
-              format(
-                  "<text x=\"%.1f\" y=\"%.1f\" fill=\"#0b62a4\">%.0f %%</text>\n",
-                  x + 8, y(share) - 6, 100 * share));
-        });
+    shares.forEach((nodes, share) -> {
+      double x = x(nodes, most);
+      out.append(format("<circle cx=\"%.1f\" cy=\"%.1f\" r=\"5\" fill=\"#0b62a4\"/>", x, y(share)));
+      out.append(
+          format(
+              "<text x=\"%.1f\" y=\"%.1f\" fill=\"#0b62a4\">%.0f %%</text>\n",
+              x + 8, y(share) - 6, 100 * share));
+    });
     return out.append("</svg>\n").toString();
   }
 

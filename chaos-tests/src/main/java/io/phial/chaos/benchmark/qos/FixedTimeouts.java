@@ -21,16 +21,15 @@ final class FixedTimeouts {
   FixedTimeouts(Trace trace) {
     Map<Integer, Beat> senders = new HashMap<>();
     Map<Double, DoubleStream.Builder> found = new HashMap<>();
-    trace.replay(
-        beat -> {
-          Beat last = senders.putIfAbsent(beat.client(), beat);
-          if (last != null && beat.sequence() > last.sequence()) {
-            senders.put(beat.client(), beat);
-            found
-                .computeIfAbsent(last.intervalNanos() / 1e9, interval -> DoubleStream.builder())
-                .add((beat.arrivedNanos() - last.arrivedNanos()) / 1e9);
-          }
-        });
+    trace.replay(beat -> {
+      Beat last = senders.putIfAbsent(beat.client(), beat);
+      if (last != null && beat.sequence() > last.sequence()) {
+        senders.put(beat.client(), beat);
+        found
+            .computeIfAbsent(last.intervalNanos() / 1e9, interval -> DoubleStream.builder())
+            .add((beat.arrivedNanos() - last.arrivedNanos()) / 1e9);
+      }
+    });
     found.forEach((interval, all) -> gaps.put(interval, all.build().sorted().toArray()));
   }
 
@@ -42,9 +41,8 @@ final class FixedTimeouts {
     return IntStream.rangeClosed(0, INTERVAL_TENTHS_MAX)
         .mapToObj(tenths -> shortest(traces, tenths / 10.0, mistakes))
         .min(
-            Comparator.comparingDouble(
-                timeout ->
-                    traces.stream().mapToDouble(one -> Math.log(one.meanSeconds(timeout))).sum()))
+            Comparator.comparingDouble(timeout ->
+                traces.stream().mapToDouble(one -> Math.log(one.meanSeconds(timeout))).sum()))
         .orElseThrow();
   }
 
@@ -66,12 +64,11 @@ final class FixedTimeouts {
   /** Returns by how much the longest gaps at each interval outlast so many intervals. */
   private DoubleStream excessSeconds(double intervals, long longest) {
     return gaps.entrySet().stream()
-        .flatMapToDouble(
-            entry -> {
-              double[] all = entry.getValue();
-              return Arrays.stream(all, (int) Math.max(0, all.length - longest), all.length)
-                  .map(gap -> gap - intervals * entry.getKey());
-            });
+        .flatMapToDouble(entry -> {
+          double[] all = entry.getValue();
+          return Arrays.stream(all, (int) Math.max(0, all.length - longest), all.length)
+              .map(gap -> gap - intervals * entry.getKey());
+        });
   }
 
   private double meanSeconds(Timeout timeout) {

@@ -54,23 +54,22 @@ record Replay(long gaps, long mistakes, double silenceSeconds) {
           double seconds;
         };
     Map<Integer, Last> senders = new HashMap<>();
-    trace.replay(
-        beat -> {
-          Last last = senders.get(beat.client());
-          if (last == null) {
-            Judge judge = judges.apply(beat);
-            senders.put(beat.client(), new Last(judge, beat, judge.onBeat(beat, 0)));
-          } else if (beat.sequence() > last.beat().sequence()) {
-            counter.gaps++;
-            counter.seconds += last.allowedNanos() / 1e9;
-            if (beat.arrivedNanos() - last.beat().arrivedNanos() > last.allowedNanos()) {
-              counter.mistakes++;
-            }
-            int beats = (int) Math.min(beat.sequence() - last.beat().sequence(), Integer.MAX_VALUE);
-            long allowedNanos = last.judge().onBeat(beat, beats);
-            senders.put(beat.client(), new Last(last.judge(), beat, allowedNanos));
-          }
-        });
+    trace.replay(beat -> {
+      Last last = senders.get(beat.client());
+      if (last == null) {
+        Judge judge = judges.apply(beat);
+        senders.put(beat.client(), new Last(judge, beat, judge.onBeat(beat, 0)));
+      } else if (beat.sequence() > last.beat().sequence()) {
+        counter.gaps++;
+        counter.seconds += last.allowedNanos() / 1e9;
+        if (beat.arrivedNanos() - last.beat().arrivedNanos() > last.allowedNanos()) {
+          counter.mistakes++;
+        }
+        int beats = (int) Math.min(beat.sequence() - last.beat().sequence(), Integer.MAX_VALUE);
+        long allowedNanos = last.judge().onBeat(beat, beats);
+        senders.put(beat.client(), new Last(last.judge(), beat, allowedNanos));
+      }
+    });
     return new Replay(counter.gaps, counter.mistakes, counter.seconds / counter.gaps);
   }
 

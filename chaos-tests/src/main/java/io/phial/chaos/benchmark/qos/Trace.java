@@ -24,14 +24,13 @@ interface Trace {
   default List<Score> scores(List<Evaluator> evaluators) {
     List<Beat> batch = new ArrayList<>();
     Runnable flush = () -> evaluators.parallelStream().forEach(one -> batch.forEach(one::accept));
-    replay(
-        beat -> {
-          batch.add(beat);
-          if (batch.size() == 1 << 16) {
-            flush.run();
-            batch.clear();
-          }
-        });
+    replay(beat -> {
+      batch.add(beat);
+      if (batch.size() == 1 << 16) {
+        flush.run();
+        batch.clear();
+      }
+    });
     flush.run();
     return evaluators.stream().flatMap(one -> one.scores(name()).stream()).toList();
   }

@@ -367,11 +367,10 @@ public final class CheckCommand implements Callable<Integer> {
   private <T extends Enum<T>> Set<T> chosen(
       Class<T> type, @Nullable List<String> names, Set<T> bySeed) {
     Set<T> kinds = EnumSet.allOf(type);
-    kinds.removeIf(
-        it ->
-            names == null
-                ? !bySeed.contains(it)
-                : !names.contains("all") && !names.contains(it.toString()));
+    kinds.removeIf(it ->
+        names == null
+            ? !bySeed.contains(it)
+            : !names.contains("all") && !names.contains(it.toString()));
     kinds.removeAll(leftOut);
     return kinds;
   }

@@ -61,15 +61,14 @@ final class Mosquitto implements Backend.Broker, AutoCloseable {
 
   @Override
   public void start() {
-    worker.execute(
-        () -> {
-          try {
-            List<String> command = List.of(PROGRAM.toString(), "-c", settings.toString());
-            process = cluster.startClient("broker", command, line -> {});
-          } catch (IOException e) {
-            onFailure.accept("the broker did not start: " + e.getMessage());
-          }
-        });
+    worker.execute(() -> {
+      try {
+        List<String> command = List.of(PROGRAM.toString(), "-c", settings.toString());
+        process = cluster.startClient("broker", command, line -> {});
+      } catch (IOException e) {
+        onFailure.accept("the broker did not start: " + e.getMessage());
+      }
+    });
   }
 
   @Override

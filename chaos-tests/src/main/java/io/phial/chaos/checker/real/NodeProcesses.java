@@ -274,16 +274,15 @@ final class NodeProcesses {
   void askSoon(Member node, String path, Consumer<JsonNode> onAnswer) {
     var unused =
         http.sendAsync(request(node, path), BodyHandlers.ofString())
-            .thenAccept(
-                response -> {
-                  try {
-                    if (response.statusCode() == 200) {
-                      onAnswer.accept(JSON.readTree(response.body()));
-                    }
-                  } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                  }
-                });
+            .thenAccept(response -> {
+              try {
+                if (response.statusCode() == 200) {
+                  onAnswer.accept(JSON.readTree(response.body()));
+                }
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            });
   }
 
   /** Sends a request without a body and without a timeout. Does not block. */

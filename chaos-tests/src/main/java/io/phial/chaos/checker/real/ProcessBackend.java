@@ -161,11 +161,10 @@ final class ProcessBackend implements Backend, AutoCloseable {
     loop.exceptionHandler(e -> history.couldNotCheck("a client failed: " + e));
     ScriptRunner run =
         new ScriptRunner(script, this, history, () -> chores.add(() -> isOver = true));
-    loop.runOnContext(
-        unused -> {
-          watchForStalls(new StallWatch(history::couldNotCheck));
-          run.start();
-        });
+    loop.runOnContext(unused -> {
+      watchForStalls(new StallWatch(history::couldNotCheck));
+      run.start();
+    });
     while (!isOver) {
       chores.take().run();
     }

@@ -45,11 +45,10 @@ final class ProcessFaultInjector implements FaultInjector {
 
   @Override
   public void start(int node) {
-    backend.meanwhile(
-        () -> {
-          nodes.launch(onceEnded(node));
-          signalled.remove(node);
-        });
+    backend.meanwhile(() -> {
+      nodes.launch(onceEnded(node));
+      signalled.remove(node);
+    });
   }
 
   /** It does not wait for the end, so that nodes which are killed together die together. */
@@ -60,16 +59,15 @@ final class ProcessFaultInjector implements FaultInjector {
 
   @Override
   public void stop(int node, Runnable onEnded) {
-    backend.meanwhile(
-        () -> {
-          Optional<ProcessHandle> process = toEnd(node);
-          process.ifPresent(ProcessHandle::destroy);
-          var unused =
-              process
-                  .map(ProcessHandle::onExit)
-                  .orElse(CompletableFuture.completedFuture(null))
-                  .thenRun(() -> backend.later(0, onEnded));
-        });
+    backend.meanwhile(() -> {
+      Optional<ProcessHandle> process = toEnd(node);
+      process.ifPresent(ProcessHandle::destroy);
+      var unused =
+          process
+              .map(ProcessHandle::onExit)
+              .orElse(CompletableFuture.completedFuture(null))
+              .thenRun(() -> backend.later(0, onEnded));
+    });
   }
 
   /** A signal through the handle leaves the pipe open for the node's last events. */
@@ -116,18 +114,17 @@ final class ProcessFaultInjector implements FaultInjector {
 
   /** A process that is stopping may end at any moment. */
   private void whileRunning(int node, ProcessBackend.Chore chore) {
-    backend.meanwhile(
-        () -> {
-          try {
-            if (member(node).isRunning()) {
-              chore.run();
-            }
-          } catch (IOException | UncheckedIOException e) {
-            if (member(node).isRunning()) {
-              throw e;
-            }
-          }
-        });
+    backend.meanwhile(() -> {
+      try {
+        if (member(node).isRunning()) {
+          chore.run();
+        }
+      } catch (IOException | UncheckedIOException e) {
+        if (member(node).isRunning()) {
+          throw e;
+        }
+      }
+    });
   }
 
   @Override
@@ -142,49 +139,45 @@ final class ProcessFaultInjector implements FaultInjector {
 
   @Override
   public void setClock(int node, long aheadMillis) {
-    backend.meanwhile(
-        () -> {
-          Fault before = clockSteps.remove(node);
-          if (before != null) {
-            before.heal();
-          }
-          if (aheadMillis != 0) {
-            clockSteps.put(node, nodes.stepClock(member(node), Duration.ofMillis(aheadMillis)));
-          }
-        });
+    backend.meanwhile(() -> {
+      Fault before = clockSteps.remove(node);
+      if (before != null) {
+        before.heal();
+      }
+      if (aheadMillis != 0) {
+        clockSteps.put(node, nodes.stepClock(member(node), Duration.ofMillis(aheadMillis)));
+      }
+    });
   }
 
   @Override
   public Runnable disturbNetwork(NodeFault fault) {
     boolean isPartition = fault.kind() == NodeFault.Kind.PARTITION;
     List<Fault> active = new ArrayList<>();
-    backend.meanwhile(
-        () -> {
-          active.addAll(nodes.disturbNetwork(fault));
+    backend.meanwhile(() -> {
+      active.addAll(nodes.disturbNetwork(fault));
+      if (isPartition) {
+        cutOffNodes = Set.copyOf(List.of(fault.node(), fault.peer()));
+      }
+    });
+    return () ->
+        backend.meanwhile(() -> {
+          for (Fault each : active) {
+            each.heal();
+          }
           if (isPartition) {
-            cutOffNodes = Set.copyOf(List.of(fault.node(), fault.peer()));
+            cutOffNodes = Set.of();
           }
         });
-    return () ->
-        backend.meanwhile(
-            () -> {
-              for (Fault each : active) {
-                each.heal();
-              }
-              if (isPartition) {
-                cutOffNodes = Set.of();
-              }
-            });
   }
 
   /** A starting node answers slowly, and the next fault must not wait for that. */
   @Override
   public void askIfWhole(Consumer<Boolean> onAnswer) {
-    backend.meanwhile(
-        () -> {
-          List<Member> asked = member(backend.nodes()).isRunning() ? nodes.all() : nodes.regular();
-          backend.inBackground(() -> nodes.isWhole(asked), onAnswer);
-        });
+    backend.meanwhile(() -> {
+      List<Member> asked = member(backend.nodes()).isRunning() ? nodes.all() : nodes.regular();
+      backend.inBackground(() -> nodes.isWhole(asked), onAnswer);
+    });
   }
 
   private Member member(int node) {

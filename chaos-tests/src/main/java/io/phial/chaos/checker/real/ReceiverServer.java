@@ -65,18 +65,17 @@ final class ReceiverServer implements AutoCloseable {
     return answer
         .path("alerts")
         .valueStream()
-        .map(
-            alert ->
-                new Notification(
-                    Reader.LIST,
-                    atMillis,
-                    News.OPEN,
-                    alert.path("key").asText(),
-                    Kind.valueOf(alert.path("kind").asText()),
-                    alert.path("subject").asText(),
-                    alert.path("count").asInt(),
-                    alert.path("examples").valueStream().map(JsonNode::asText).toList(),
-                    alert.path("reason").asText()))
+        .map(alert ->
+            new Notification(
+                Reader.LIST,
+                atMillis,
+                News.OPEN,
+                alert.path("key").asText(),
+                Kind.valueOf(alert.path("kind").asText()),
+                alert.path("subject").asText(),
+                alert.path("count").asInt(),
+                alert.path("examples").valueStream().map(JsonNode::asText).toList(),
+                alert.path("reason").asText()))
         .toList();
   }
 

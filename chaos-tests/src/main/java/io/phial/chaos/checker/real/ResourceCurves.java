@@ -132,14 +132,14 @@ final class ResourceCurves {
     out.append(
         format(
             """
-        <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 640 %1$d" width="640" height="%1$d" \
-        font-family="sans-serif" font-size="13" fill="#222" role="img">
-        <title>What three nodes hold after each round of a soak</title>
-        <rect width="640" height="%1$d" fill="#fff"/>
-        <text x="60" y="22" fill="%2$s">n1, never restarted</text>
-        <text x="220" y="22" fill="%3$s">n2</text><text x="260" y="22" fill="%4$s">n3</text>
-        <text x="60" y="%5$d">0</text><text x="620" y="%5$d" text-anchor="end">%6$.0f minutes</text>
-        """,
+            <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 640 %1$d" width="640" height="%1$d" \
+            font-family="sans-serif" font-size="13" fill="#222" role="img">
+            <title>What three nodes hold after each round of a soak</title>
+            <rect width="640" height="%1$d" fill="#fff"/>
+            <text x="60" y="22" fill="%2$s">n1, never restarted</text>
+            <text x="220" y="22" fill="%3$s">n2</text><text x="260" y="22" fill="%4$s">n3</text>
+            <text x="60" y="%5$d">0</text><text x="620" y="%5$d" text-anchor="end">%6$.0f minutes</text>
+            """,
             height, COLORS.get(0), COLORS.get(1), COLORS.get(2), height - 20, minutes));
     int bottom = 30;
     for (Gauge gauge : Gauge.values()) {
@@ -160,11 +160,11 @@ final class ResourceCurves {
     out.append(
         format(
             """
-        <text x="60" y="%d" font-weight="bold">%s</text>
-        <path d="M60 %3$dH620M60 %4$dH620" stroke="#ddd"/>
-        <text x="52" y="%3$d" dy="4" text-anchor="end">%5$.0f</text>
-        <text x="52" y="%4$d" dy="4" text-anchor="end">0</text>
-        """,
+            <text x="60" y="%d" font-weight="bold">%s</text>
+            <path d="M60 %3$dH620M60 %4$dH620" stroke="#ddd"/>
+            <text x="52" y="%3$d" dy="4" text-anchor="end">%5$.0f</text>
+            <text x="52" y="%4$d" dy="4" text-anchor="end">0</text>
+            """,
             top - 10, gauge.label, top, bottom, most));
     for (int node = Soak.NODES - 1; node >= 0; node--) {
       out.append(

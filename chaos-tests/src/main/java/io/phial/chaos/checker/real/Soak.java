@@ -123,11 +123,10 @@ final class Soak implements AutoCloseable {
           onFinding("the page's reader got no answer");
         }
         attempt(this::cleanUp);
-        attempt(
-            () -> {
-              out.println(curves.measure((System.nanoTime() - startNanos) / 60e9, nodes));
-              Files.writeString(directory.resolve("soak.svg"), curves.svg());
-            });
+        attempt(() -> {
+          out.println(curves.measure((System.nanoTime() - startNanos) / 60e9, nodes));
+          Files.writeString(directory.resolve("soak.svg"), curves.svg());
+        });
       }
     } catch (IOException e) {
       onFinding("the soak could not go on: " + e.getMessage());
@@ -270,12 +269,11 @@ final class Soak implements AutoCloseable {
   private void call(String method, String path, List<String> ids) {
     for (int first = 0; first < ids.size(); first += CALLS_AT_ONCE) {
       ids.subList(first, Math.min(ids.size(), first + CALLS_AT_ONCE)).stream()
-          .map(
-              id ->
-                  nodes.send(
-                      nodes.all().get(0),
-                      method,
-                      path.replace("ID", URLEncoder.encode(id, StandardCharsets.UTF_8))))
+          .map(id ->
+              nodes.send(
+                  nodes.all().get(0),
+                  method,
+                  path.replace("ID", URLEncoder.encode(id, StandardCharsets.UTF_8))))
           .map(answer -> answer.orTimeout(15, TimeUnit.SECONDS).exceptionally(failure -> null))
           .toList()
           .forEach(CompletableFuture::join);

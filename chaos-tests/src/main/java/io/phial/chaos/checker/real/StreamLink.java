@@ -95,18 +95,17 @@ final class StreamLink implements ClientLink {
       connector
           .apply(node)
           .onFailure(refused -> onEnd())
-          .onSuccess(
-              connected -> {
-                socket = connected;
-                if (isClosed) {
-                  close();
-                  return;
-                }
-                connected.handler(this::onInput).exceptionHandler(reset -> {});
-                connected.closeHandler(closed -> onEnd());
-                exchange(greeting, onOutcome);
-                onInput(Buffer.buffer()); // an empty greeting needs no answer
-              });
+          .onSuccess(connected -> {
+            socket = connected;
+            if (isClosed) {
+              close();
+              return;
+            }
+            connected.handler(this::onInput).exceptionHandler(reset -> {});
+            connected.closeHandler(closed -> onEnd());
+            exchange(greeting, onOutcome);
+            onInput(Buffer.buffer()); // an empty greeting needs no answer
+          });
     }
 
     void exchange(Exchange exchange, Consumer<Outcome> onOutcome) {

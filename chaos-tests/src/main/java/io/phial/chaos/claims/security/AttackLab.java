@@ -98,18 +98,15 @@ final class AttackLab implements AutoCloseable {
                 "clients.secret-file=" + keys.path("clients.secret"),
                 "tls.cert=" + keys.path("tls.pem"),
                 "tls.key=" + keys.path("tls.pem")));
-    RawClients.CLIENT_PORTS.forEach(
-        (name, port) ->
-            settings.addAll(
-                List.of(
-                    name + ".port=" + port, name + ".tls-port=" + (port + RawClients.TLS_OFFSET))));
+    RawClients.CLIENT_PORTS.forEach((name, port) ->
+        settings.addAll(
+            List.of(name + ".port=" + port, name + ".tls-port=" + (port + RawClients.TLS_OFFSET))));
     NodeLauncher launcher = new NodeLauncher(ImageJvmOptions.options());
     for (Member node : nodes) {
-      node.onOutput(
-          line ->
-              VerdictEvent.parse(line)
-                  .filter(e -> !e.id().startsWith("shop/"))
-                  .ifPresent(verdicts::add));
+      node.onOutput(line ->
+          VerdictEvent.parse(line)
+              .filter(e -> !e.id().startsWith("shop/"))
+              .ifPresent(verdicts::add));
       launcher.start(node, nodes, settings);
     }
   }

@@ -71,11 +71,10 @@ public final class Attacker {
 
   /** Takes the directory of the {@code KeyFiles}, and the nodes' addresses with commas. */
   public static void main(String[] args) throws Exception {
-    Thread.setDefaultUncaughtExceptionHandler(
-        (thread, failure) -> {
-          System.err.println(failure);
-          System.exit(1);
-        });
+    Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
+      System.err.println(failure);
+      System.exit(1);
+    });
     Attacker attacker = new Attacker(Path.of(args[0]), List.of(args[1].split(",", -1)));
     var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = in.readLine(); line != null; line = in.readLine()) {

@@ -199,11 +199,10 @@ class SecurityClaims {
     List<VerdictEvent> wrong =
         lab.verdicts.stream()
             .filter(e -> e.atMillis() >= since)
-            .filter(
-                e ->
-                    e.to().equals("LEFT")
-                        || e.id().contains("invented")
-                        || (isDead(e) && !silenced.contains(e.id())))
+            .filter(e ->
+                e.to().equals("LEFT")
+                    || e.id().contains("invented")
+                    || (isDead(e) && !silenced.contains(e.id())))
             .toList();
     wrong.stream().limit(10).forEach(event -> claims.note(event.toString()));
     return wrong.size();
@@ -218,14 +217,11 @@ class SecurityClaims {
 
   private void addTimeline(Claims claims, AttackLab lab) {
     long now = System.currentTimeMillis();
-    claims.timeline(
-        () ->
-            Stream.concat(
-                    faults.stream(),
-                    lab.verdicts.stream()
-                        .filter(e -> e.atMillis() >= now)
-                        .map(SecurityClaims::event))
-                .toList());
+    claims.timeline(() ->
+        Stream.concat(
+                faults.stream(),
+                lab.verdicts.stream().filter(e -> e.atMillis() >= now).map(SecurityClaims::event))
+            .toList());
   }
 
   private static Event event(VerdictEvent verdict) {

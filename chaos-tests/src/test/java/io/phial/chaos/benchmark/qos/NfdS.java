@@ -59,11 +59,10 @@ record NfdS(double delta, double loss) {
         new Evaluator("nfd-s", (interval, now) -> detector(firstSentNanos[0], now), deltas);
     // LAN stands for an exact clock with one beat per second.
     new GeneratedTrace(TraceKind.LAN, seed, 1, beats, client -> network)
-        .replay(
-            beat -> {
-              firstSentNanos[0] = beat.sentNanos() - beat.sequence() * SECOND;
-              evaluator.accept(beat);
-            });
+        .replay(beat -> {
+          firstSentNanos[0] = beat.sentNanos() - beat.sequence() * SECOND;
+          evaluator.accept(beat);
+        });
     return evaluator.scores("nfd-s").stream()
         .map(score -> new NfdS(score.threshold(), loss).deviation(score))
         .toList();

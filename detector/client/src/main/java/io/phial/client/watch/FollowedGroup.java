@@ -98,12 +98,11 @@ final class FollowedGroup implements GroupListener {
   private void call(boolean awaitsState, Consumer<GroupListener> method) {
     for (Subscriber subscriber : subscribers) {
       if (subscriber.awaitsState == awaitsState) {
-        thread.call(
-            () -> {
-              if (!subscriber.isClosed) {
-                method.accept(subscriber.listener);
-              }
-            });
+        thread.call(() -> {
+          if (!subscriber.isClosed) {
+            method.accept(subscriber.listener);
+          }
+        });
       }
     }
   }

@@ -23,16 +23,15 @@ final class ListenerThread {
           new ThreadPoolExecutor.DiscardPolicy());
 
   void call(Runnable listener) {
-    executor.execute(
-        () -> {
-          try {
-            listener.run();
-          } catch (Throwable e) {
-            // The thread must survive, because its replacement could run a later call first.
-            Thread thread = Thread.currentThread();
-            thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
-          }
-        });
+    executor.execute(() -> {
+      try {
+        listener.run();
+      } catch (Throwable e) {
+        // The thread must survive, because its replacement could run a later call first.
+        Thread thread = Thread.currentThread();
+        thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
+      }
+    });
   }
 
   boolean isBehind() {

@@ -54,22 +54,21 @@ final class NodeRequests {
   /** Lists a group. If it is too large, its ALIVE clients take priority. */
   ResponseParser.Listing list(String prefix, int clientsMax) throws IOException {
     String path = "/v1/clients?limit=" + clientsMax + "&prefix=" + encoded(prefix);
-    return atAnyNode(
-        node -> {
-          ResponseParser.Listing some = page(node, path, clientsMax);
-          if (!some.isTruncated()) {
-            return some;
-          }
-          ResponseParser.Listing alive = page(node, path + "&verdict=ALIVE", clientsMax);
-          Map<String, WatchedClient> merged = new LinkedHashMap<>();
-          alive.clients().forEach(client -> merged.put(client.id(), client));
-          some.clients().stream()
-              .filter(client -> client.verdict() != Verdict.ALIVE)
-              .forEach(client -> merged.putIfAbsent(client.id(), client));
-          List<WatchedClient> kept = merged.values().stream().limit(clientsMax).toList();
-          return new ResponseParser.Listing(
-              kept, some.total(), some.partial() || alive.partial(), node.address());
-        });
+    return atAnyNode(node -> {
+      ResponseParser.Listing some = page(node, path, clientsMax);
+      if (!some.isTruncated()) {
+        return some;
+      }
+      ResponseParser.Listing alive = page(node, path + "&verdict=ALIVE", clientsMax);
+      Map<String, WatchedClient> merged = new LinkedHashMap<>();
+      alive.clients().forEach(client -> merged.put(client.id(), client));
+      some.clients().stream()
+          .filter(client -> client.verdict() != Verdict.ALIVE)
+          .forEach(client -> merged.putIfAbsent(client.id(), client));
+      List<WatchedClient> kept = merged.values().stream().limit(clientsMax).toList();
+      return new ResponseParser.Listing(
+          kept, some.total(), some.partial() || alive.partial(), node.address());
+    });
   }
 
   private ResponseParser.Listing page(NodeApi node, String path, int clientsMax)
@@ -81,15 +80,14 @@ final class NodeRequests {
 
   /** Looks up one client. The list is empty if the client is unknown. */
   ResponseParser.Listing lookUp(String id) throws IOException {
-    return atAnyNode(
-        node -> {
-          try (Response response = get(node, "/v1/clients/" + encoded(id), "")) {
-            return new ResponseParser.Listing(
-                List.of(ResponseParser.client(response.body())), 1, false, node.address());
-          } catch (FileNotFoundException e) {
-            return new ResponseParser.Listing(List.of(), 0, false, node.address());
-          }
-        });
+    return atAnyNode(node -> {
+      try (Response response = get(node, "/v1/clients/" + encoded(id), "")) {
+        return new ResponseParser.Listing(
+            List.of(ResponseParser.client(response.body())), 1, false, node.address());
+      } catch (FileNotFoundException e) {
+        return new ResponseParser.Listing(List.of(), 0, false, node.address());
+      }
+    });
   }
 
   <T> T atAnyNode(Request<T> request) throws IOException {

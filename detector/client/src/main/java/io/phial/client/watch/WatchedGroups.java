@@ -196,16 +196,15 @@ final class WatchedGroups implements EventStream.Receiver {
   }
 
   private void refreshDue() {
-    followed.forEach(
-        (query, group) -> {
-          if (!status().connected()) {
-            // Nodes with too many readers still answer lists.
-            group.checkSoon();
-          }
-          if (group.isListDue()) {
-            refresh(query, listOf(query));
-          }
-        });
+    followed.forEach((query, group) -> {
+      if (!status().connected()) {
+        // Nodes with too many readers still answer lists.
+        group.checkSoon();
+      }
+      if (group.isListDue()) {
+        refresh(query, listOf(query));
+      }
+    });
   }
 
   @Override
@@ -227,18 +226,17 @@ final class WatchedGroups implements EventStream.Receiver {
     // An event that waited in the log must not overrule the lists that were made meanwhile.
     long lateMillis = Math.max(0, ageMillis - ChangeTracker.CLOCK_SLACK_MILLIS);
     long dueNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(lateMillis);
-    followed.forEach(
-        (query, group) -> {
-          if (!event.isClient()) {
-            // A takeover may follow, which changes verdicts without events.
-            group.checkSoon();
-          } else if (ClientIds.hasPrefix(event.subject().id(), query.text)) {
-            listOf(query).invalidate();
-            if (!group.tracker.onEvent(event, dueNanos)) {
-              group.checkSoon();
-            }
-          }
-        });
+    followed.forEach((query, group) -> {
+      if (!event.isClient()) {
+        // A takeover may follow, which changes verdicts without events.
+        group.checkSoon();
+      } else if (ClientIds.hasPrefix(event.subject().id(), query.text)) {
+        listOf(query).invalidate();
+        if (!group.tracker.onEvent(event, dueNanos)) {
+          group.checkSoon();
+        }
+      }
+    });
   }
 
   @Override

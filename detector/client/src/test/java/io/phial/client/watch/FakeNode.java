@@ -41,15 +41,14 @@ final class FakeNode implements AutoCloseable {
   static String list(boolean partial, String... clients) {
     return Arrays.stream(clients)
         .map(client -> client.split(" ", -1))
-        .map(
-            words ->
-                "{'id':'"
-                    + words[0]
-                    + "','verdict':'"
-                    + words[1]
-                    + "','phi':"
-                    + words[2]
-                    + ",'new':{'a':[1]}}")
+        .map(words ->
+            "{'id':'"
+                + words[0]
+                + "','verdict':'"
+                + words[1]
+                + "','phi':"
+                + words[2]
+                + ",'new':{'a':[1]}}")
         .collect(Collectors.joining(",", "{'total':9,'partial':" + partial + ",'clients':[", "]}"));
   }
 

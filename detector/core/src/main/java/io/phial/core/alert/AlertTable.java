@@ -473,13 +473,12 @@ public final class AlertTable {
 
   /** Drops the closed alerts that nobody needs to hear about any more. */
   public void dropClosed(Predicate<Alert> isSettled, long nowMillis) {
-    closed.removeIf(
-        row ->
-            isSettled.test(row.alert)
-                // Even after a long outage, the receivers get a day to hear of an end.
-                || (wholeAtMillis != 0
-                    && nowMillis - Math.max(wholeAtMillis, row.alert.closedAtMillis())
-                        > CLOSED_MILLIS_MAX));
+    closed.removeIf(row ->
+        isSettled.test(row.alert)
+            // Even after a long outage, the receivers get a day to hear of an end.
+            || (wholeAtMillis != 0
+                && nowMillis - Math.max(wholeAtMillis, row.alert.closedAtMillis())
+                    > CLOSED_MILLIS_MAX));
   }
 
   /**
@@ -573,36 +572,34 @@ public final class AlertTable {
             .collect(
                 Collectors.groupingBy(
                     entry -> entry.impact.machine, TreeMap::new, Collectors.toList()));
-    byMachine.forEach(
-        (name, groups) -> {
-          boolean isKnown = groups.stream().anyMatch(group -> group.impact.isMachineLost);
-          if (!isKnown && groups.size() < 2) {
-            return;
-          }
-          // The nodes may have found it dark by themselves.
-          AlertEntry machine =
-              entries.values().stream()
-                  .filter(entry -> entry.isNamed(name))
-                  .max(
-                      Comparator.comparing((AlertEntry it) -> it.isFound)
-                          .thenComparing(it -> !it.isPending()))
-                  .orElseGet(() -> entry(LOST + name, Kind.MACHINE, ClientIds.MACHINES + name));
-          if (machine.key.startsWith(LOST)) {
-            machine.count = 1;
-            machine.why =
-                new Explanation(
-                    isKnown
-                        ? "is lost: workloads lack the pods that it ran"
-                        : "seems lost: the pods of several workloads on it have fallen silent");
-          }
-          machine.isKnownLost = isKnown;
-          machine.isFound = true;
-          machine.isFailing = true;
-          if (machine.isPending()) {
-            machine.dueAtMillis =
-                Math.min(machine.dueAtMillis, nowMillis + HealthSurvey.CAUSE_MILLIS);
-          }
-        });
+    byMachine.forEach((name, groups) -> {
+      boolean isKnown = groups.stream().anyMatch(group -> group.impact.isMachineLost);
+      if (!isKnown && groups.size() < 2) {
+        return;
+      }
+      // The nodes may have found it dark by themselves.
+      AlertEntry machine =
+          entries.values().stream()
+              .filter(entry -> entry.isNamed(name))
+              .max(
+                  Comparator.comparing((AlertEntry it) -> it.isFound)
+                      .thenComparing(it -> !it.isPending()))
+              .orElseGet(() -> entry(LOST + name, Kind.MACHINE, ClientIds.MACHINES + name));
+      if (machine.key.startsWith(LOST)) {
+        machine.count = 1;
+        machine.why =
+            new Explanation(
+                isKnown
+                    ? "is lost: workloads lack the pods that it ran"
+                    : "seems lost: the pods of several workloads on it have fallen silent");
+      }
+      machine.isKnownLost = isKnown;
+      machine.isFound = true;
+      machine.isFailing = true;
+      if (machine.isPending()) {
+        machine.dueAtMillis = Math.min(machine.dueAtMillis, nowMillis + HealthSurvey.CAUSE_MILLIS);
+      }
+    });
     forEach(this::nameOnItsMachine);
   }
 
@@ -1033,13 +1030,12 @@ public final class AlertTable {
       }
     }
     newsAtMillis.values().removeIf(atMillis -> Math.abs(nowMillis - atMillis) >= QUIET_MILLIS);
-    due.forEach(
-        (tenant, own) -> {
-          if (!newsAtMillis.containsKey(tenant)
-              || own.stream().anyMatch(e -> nowMillis - e.dueAtMillis >= GATHER_MILLIS_MAX)) {
-            own.forEach(entry -> entry.open(nowMillis));
-          }
-        });
+    due.forEach((tenant, own) -> {
+      if (!newsAtMillis.containsKey(tenant)
+          || own.stream().anyMatch(e -> nowMillis - e.dueAtMillis >= GATHER_MILLIS_MAX)) {
+        own.forEach(entry -> entry.open(nowMillis));
+      }
+    });
   }
 
   private AlertEntry entry(String key, Kind kind, String subject) {

@@ -101,17 +101,16 @@ public final class FailureCounts {
   /** Returns the counts. */
   public List<Count> counts() {
     List<Count> counts = new ArrayList<>();
-    ids.forEach(
-        (key, names) ->
-            counts.add(
-                new Count(
-                    key.subject,
-                    key.isGroup,
-                    names,
-                    unnamed.getOrDefault(key, 0),
-                    Objects.requireNonNull(machines.get(key)),
-                    failedStarts.contains(key),
-                    withJob.contains(key))));
+    ids.forEach((key, names) ->
+        counts.add(
+            new Count(
+                key.subject,
+                key.isGroup,
+                names,
+                unnamed.getOrDefault(key, 0),
+                Objects.requireNonNull(machines.get(key)),
+                failedStarts.contains(key),
+                withJob.contains(key))));
     return counts;
   }
 }

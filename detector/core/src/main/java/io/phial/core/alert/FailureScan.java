@@ -339,12 +339,11 @@ public final class FailureScan {
 
   private Map<String, Members> members(AlertTable.ScanRequest interest, long nowNanos) {
     Map<String, Members> members = new HashMap<>();
-    scannedMembers.forEach(
-        (group, found) -> {
-          if (found.isNews() && !interest.groups().contains(group)) {
-            members.put(group, found.with(found.count(), List.of()));
-          }
-        });
+    scannedMembers.forEach((group, found) -> {
+      if (found.isNews() && !interest.groups().contains(group)) {
+        members.put(group, found.with(found.count(), List.of()));
+      }
+    });
     for (String group : interest.groups()) {
       Members found = scannedMembers.getOrDefault(group, Members.NONE);
       List<Failure> explained = new ArrayList<>();

@@ -307,11 +307,10 @@ public record HealthSurvey(
             .filter(answer -> answer.node.equals(self))
             .flatMap(answer -> answer.problems.stream())
             .map(NodeProblem::cause)
-            .anyMatch(
-                cause ->
-                    cause == NodeProblem.Cause.MACHINES
-                        || (cause == NodeProblem.Cause.TOKEN_KEYS
-                            && machineWatch == MachineWatch.CONTROLLER));
+            .anyMatch(cause ->
+                cause == NodeProblem.Cause.MACHINES
+                    || (cause == NodeProblem.Cause.TOKEN_KEYS
+                        && machineWatch == MachineWatch.CONTROLLER));
   }
 
   /** Returns whether the death of any client or group would be found now, and not go unsent. */
@@ -459,18 +458,16 @@ public record HealthSurvey(
     Map<NodeProblem.Cause, List<NodeProblem>> byCause = new EnumMap<>(NodeProblem.Cause.class);
     problems.forEach(
         one -> byCause.computeIfAbsent(one.cause(), first -> new ArrayList<>()).add(one));
-    byCause.forEach(
-        (cause, own) ->
-            to.add(
-                problem(
-                        node,
-                        cause,
-                        own.size(),
-                        own.stream().map(NodeProblem::text).collect(Collectors.joining("; ")),
-                        cause.oftenPasses() ? ROLLOUT_MILLIS : PROBLEM_MILLIS)
-                    .dated(
-                        own.stream().mapToLong(NodeProblem::beganAgoMillis).reduce(0, Math::max),
-                        0)));
+    byCause.forEach((cause, own) ->
+        to.add(
+            problem(
+                    node,
+                    cause,
+                    own.size(),
+                    own.stream().map(NodeProblem::text).collect(Collectors.joining("; ")),
+                    cause.oftenPasses() ? ROLLOUT_MILLIS : PROBLEM_MILLIS)
+                .dated(
+                    own.stream().mapToLong(NodeProblem::beganAgoMillis).reduce(0, Math::max), 0)));
     // A view store that is cut off soon continues without the others. That is still the same
     // problem.
     List<String> unheard =

@@ -196,14 +196,12 @@ public final class NotificationScheduler {
     List<Notification> all = pending(alerts, isMuted, nowMillis);
     // The others may have told the receiver that the subject has failed again since. So a
     // cut-off node tells of a failure, but not of its end.
-    all.replaceAll(
-        it ->
-            isCutOff && it.news == Update.MISSED && it.alert.kind().isAboutClients()
-                ? new Notification(Update.OPENED, it.alert.with(0, it.alert.members()))
-                : it);
-    all.removeIf(
-        notification ->
-            isCutOff && !notification.alert().isOpen() && !notification.alert().isSelfReport());
+    all.replaceAll(it ->
+        isCutOff && it.news == Update.MISSED && it.alert.kind().isAboutClients()
+            ? new Notification(Update.OPENED, it.alert.with(0, it.alert.members()))
+            : it);
+    all.removeIf(notification ->
+        isCutOff && !notification.alert().isOpen() && !notification.alert().isSelfReport());
     // The others may have closed such an alert, and a repeat would open it again.
     all.removeIf(
         it -> isCutOff && it.news == Update.REPEATED && recovered.contains(it.alert.key()));
@@ -349,10 +347,8 @@ public final class NotificationScheduler {
         notification.news() == Update.OPENED
             && causes(notification.alert()).stream()
                 .map(bursts::get)
-                .anyMatch(
-                    burst ->
-                        burst != null
-                            && Math.abs(nowMillis - burst.grewMillis) < BURST_QUIET_MILLIS);
+                .anyMatch(burst ->
+                    burst != null && Math.abs(nowMillis - burst.grewMillis) < BURST_QUIET_MILLIS);
   }
 
   /** Returns what the clients of an alert may have failed together with. */

@@ -200,12 +200,9 @@ public record ScanResult(
     for (ScanResult part : parts) {
       part.doubted.forEach((group, own) -> doubted.merge(group, own, Integer::sum));
       failing.addAll(part.failing);
-      part.watched.forEach(
-          (id, health) ->
-              watched.merge(
-                  id,
-                  health,
-                  (a, b) -> a.isWitnessed() || a.level().compareTo(b.level()) < 0 ? a : b));
+      part.watched.forEach((id, health) ->
+          watched.merge(
+              id, health, (a, b) -> a.isWitnessed() || a.level().compareTo(b.level()) < 0 ? a : b));
       explanations.putAll(part.explanations);
       part.members.forEach((group, own) -> members.merge(group, own, Members::plus));
     }

@@ -321,12 +321,11 @@ public final class CheckTable {
 
   /** Flushes the failed checks of the services with these ids. */
   public void flush(Predicate<String> ids) {
-    byId.forEach(
-        (id, entry) -> {
-          if (ids.test(id)) {
-            flush(id, entry);
-          }
-        });
+    byId.forEach((id, entry) -> {
+      if (ids.test(id)) {
+        flush(id, entry);
+      }
+    });
   }
 
   private void flushIfDue(String id, Entry entry, long nowMillis) {

@@ -203,12 +203,11 @@ public final class HealthEvaluator {
   /** Replaces the expectations. */
   public void expect(ExpectedSet all) {
     if (!all.equals(expected) && !all.groups().containsAll(expected.groups())) {
-      shard.forEachRow(
-          row -> {
-            if (shard.verdict(row) == Verdict.DEAD && expected.hasMinimum(shard.id(row))) {
-              diedAsMembers.add(shard.id(row));
-            }
-          });
+      shard.forEachRow(row -> {
+        if (shard.verdict(row) == Verdict.DEAD && expected.hasMinimum(shard.id(row))) {
+          diedAsMembers.add(shard.id(row));
+        }
+      });
     }
     expected = all;
   }

@@ -180,13 +180,12 @@ final class ConnectionReportHandler extends ReportHandler {
   }
 
   void onAccessNodeLost(String node, long nowNanos) {
-    shard.forEachRow(
-        row -> {
-          ActiveConnection holder = senders.holder(row);
-          if (holder != null && holder.node().equals(node)) {
-            shard.attach(row, null);
-            shard.onAccessNodeLost(row, node, nowNanos);
-          }
-        });
+    shard.forEachRow(row -> {
+      ActiveConnection holder = senders.holder(row);
+      if (holder != null && holder.node().equals(node)) {
+        shard.attach(row, null);
+        shard.onAccessNodeLost(row, node, nowNanos);
+      }
+    });
   }
 }

@@ -904,18 +904,17 @@ public final class Owner {
     if (changed.isEmpty() && unsavedDurableReports.isEmpty()) {
       return;
     }
-    unsavedDurableReports.forEach(
-        (number, id) -> {
-          int row = shard.rowOf(id);
-          changed.remove(id);
-          if (row != Shard.NONE) {
-            save(row, number, nowNanos);
-          } else {
-            // A full shard has dropped the client behind the fence.
-            answerDurableReport(number, Status.NOT_NOW);
-            changed.add(id);
-          }
-        });
+    unsavedDurableReports.forEach((number, id) -> {
+      int row = shard.rowOf(id);
+      changed.remove(id);
+      if (row != Shard.NONE) {
+        save(row, number, nowNanos);
+      } else {
+        // A full shard has dropped the client behind the fence.
+        answerDurableReport(number, Status.NOT_NOW);
+        changed.add(id);
+      }
+    });
     unsavedDurableReports.clear();
     for (String id : changed) {
       int row = shard.rowOf(id);
@@ -1142,16 +1141,15 @@ public final class Owner {
         shard.versions().forEachIn(lost, row -> saveLastBeat(row, nowNanos));
       }
     }
-    shard.forEachRow(
-        row -> {
-          if (isIn(lost, shard.id(row))) {
-            if (!reports.runs.takeJobReports(shard.id(row)).isEmpty()) {
-              // These runs are lost. If the slot comes back, their repeats must count.
-              precedence.forget(shard.id(row));
-            }
-            shard.drop(row);
-          }
-        });
+    shard.forEachRow(row -> {
+      if (isIn(lost, shard.id(row))) {
+        if (!reports.runs.takeJobReports(shard.id(row)).isEmpty()) {
+          // These runs are lost. If the slot comes back, their repeats must count.
+          precedence.forget(shard.id(row));
+        }
+        shard.drop(row);
+      }
+    });
     failures.keySet().removeIf(id -> isIn(lost, id));
     setSlots(lost, SlotState.FOREIGN, isShared, nowNanos);
   }

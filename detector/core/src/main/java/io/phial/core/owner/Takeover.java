@@ -228,11 +228,10 @@ public final class Takeover {
     return gained.stream()
         .mapToObj(slot -> before.owner(slot).id())
         .distinct()
-        .mapToLong(
-            node ->
-                router.isRunning(node) && !next.contains(node)
-                    ? USUAL_OUTAGE_NANOS // It is back, or pauses, or the news is late.
-                    : router.silenceOfDeadNanos(node))
+        .mapToLong(node ->
+            router.isRunning(node) && !next.contains(node)
+                ? USUAL_OUTAGE_NANOS // It is back, or pauses, or the news is late.
+                : router.silenceOfDeadNanos(node))
         .min()
         .orElse(0);
   }
@@ -361,18 +360,17 @@ public final class Takeover {
         loads.put(++lastLoad, again);
       }
     }
-    loads.forEach(
-        (number, load) -> {
-          if (!load.awaited.isEmpty() && nowNanos - load.startNanos < HANDOVER_NANOS_MAX) {
-            askForHandovers(load, nowNanos);
-            return;
-          }
-          if (!load.isReading && nowNanos - load.readAtNanos >= 0) {
-            load.isReading = true;
-            outdated.andNot(load.slots);
-            actions.read(number, (BitSet) load.slots.clone(), load.isFirst);
-          }
-        });
+    loads.forEach((number, load) -> {
+      if (!load.awaited.isEmpty() && nowNanos - load.startNanos < HANDOVER_NANOS_MAX) {
+        askForHandovers(load, nowNanos);
+        return;
+      }
+      if (!load.isReading && nowNanos - load.readAtNanos >= 0) {
+        load.isReading = true;
+        outdated.andNot(load.slots);
+        actions.read(number, (BitSet) load.slots.clone(), load.isFirst);
+      }
+    });
   }
 
   /** Returns whether no slot waits for its records. */
@@ -428,15 +426,13 @@ public final class Takeover {
   private <T> void each(List<T> clients, Function<T, String> idOf, ClientTask<T> task) {
     clients.stream()
         .collect(Collectors.groupingBy(one -> Slots.slotOf(idOf.apply(one)) % shards))
-        .forEach(
-            (shard, all) -> {
-              for (int from = 0; from < all.size(); from += RECORDS_PER_TASK) {
-                List<T> part = all.subList(from, Math.min(all.size(), from + RECORDS_PER_TASK));
-                actions.run(
-                    shard,
-                    (owner, nowNanos) -> part.forEach(one -> task.run(owner, one, nowNanos)));
-              }
-            });
+        .forEach((shard, all) -> {
+          for (int from = 0; from < all.size(); from += RECORDS_PER_TASK) {
+            List<T> part = all.subList(from, Math.min(all.size(), from + RECORDS_PER_TASK));
+            actions.run(
+                shard, (owner, nowNanos) -> part.forEach(one -> task.run(owner, one, nowNanos)));
+          }
+        });
   }
 
   private Source source(Load load, int records) {

@@ -66,12 +66,11 @@ public final class SequenceRangeSet {
       Long before = lastByFirst.floorKey(range.first());
       lastByFirst
           .subMap(before == null ? range.first() : before, true, range.last(), true)
-          .forEach(
-              (first, last) -> {
-                if (last >= range.first()) {
-                  found.add(new SequenceRange(range.stream(), first, last));
-                }
-              });
+          .forEach((first, last) -> {
+            if (last >= range.first()) {
+              found.add(new SequenceRange(range.stream(), first, last));
+            }
+          });
     }
     return found;
   }
@@ -79,12 +78,11 @@ public final class SequenceRangeSet {
   /** Returns the parts of a range that this set has, in order. */
   public List<SequenceRange> within(SequenceRange range) {
     return overlapping(range).stream()
-        .map(
-            held ->
-                new SequenceRange(
-                    range.stream(),
-                    Math.max(held.first(), range.first()),
-                    Math.min(held.last(), range.last())))
+        .map(held ->
+            new SequenceRange(
+                range.stream(),
+                Math.max(held.first(), range.first()),
+                Math.min(held.last(), range.last())))
         .toList();
   }
 

@@ -158,11 +158,10 @@ final class PeerStreams implements PeerStream.Host {
 
   List<Router.StreamState> states(long nowNanos) {
     List<Router.StreamState> states = new ArrayList<>();
-    streams.forEach(
-        (peer, stream) ->
-            states.add(
-                new Router.StreamState(
-                    peer, stream.relay(), reachable.contains(peer) && stream.isLate(nowNanos))));
+    streams.forEach((peer, stream) ->
+        states.add(
+            new Router.StreamState(
+                peer, stream.relay(), reachable.contains(peer) && stream.isLate(nowNanos))));
     return states;
   }
 

@@ -652,11 +652,10 @@ public final class Shard {
     long nowMillis = clock.epochMillisAt(nowNanos);
     return clients
         .jobs()
-        .rows(
-            (job, row) ->
-                job.deadlineBeforeJumpMillis() != 0
-                    && job.deadlineBeforeJumpMillis() < nowMillis
-                    && !judge.verdict(row).isOver());
+        .rows((job, row) ->
+            job.deadlineBeforeJumpMillis() != 0
+                && job.deadlineBeforeJumpMillis() < nowMillis
+                && !judge.verdict(row).isOver());
   }
 
   /** Returns, once, whether the wall clock has stepped. */

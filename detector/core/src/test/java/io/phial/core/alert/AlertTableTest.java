@@ -41,19 +41,17 @@ class AlertTableTest {
       FailureCounts failureCounts = new FailureCounts(1_024);
       Map<String, Health> states = new HashMap<>();
       Map<String, Explanation> explanations = new HashMap<>();
-      listed.forEach(
-          (id, state) -> {
-            if (watched.contains(id)) {
-              states.put(id, state);
-            } else if (state == Health.DEAD) {
-              failureCounts.add(id, machines.getOrDefault(id, ""), id.contains("job"));
-            }
-            if (state == Health.DEAD && toExplain.contains(id)) {
-              explanations.put(
-                  id,
-                  new Explanation("silent", "log of " + id, "z1", machines.getOrDefault(id, "")));
-            }
-          });
+      listed.forEach((id, state) -> {
+        if (watched.contains(id)) {
+          states.put(id, state);
+        } else if (state == Health.DEAD) {
+          failureCounts.add(id, machines.getOrDefault(id, ""), id.contains("job"));
+        }
+        if (state == Health.DEAD && toExplain.contains(id)) {
+          explanations.put(
+              id, new Explanation("silent", "log of " + id, "z1", machines.getOrDefault(id, "")));
+        }
+      });
       var found =
           new ScanResult(
               failureCounts.counts(), states, explanations, Map.of(), List.of(), Map.of());

@@ -51,14 +51,13 @@ class ChatMessagesTest {
     Set<String> watched = table.interest().watched();
     FailureCounts failureCounts = new FailureCounts(1_024);
     Map<String, Health> states = new HashMap<>();
-    listed.forEach(
-        (id, state) -> {
-          if (watched.contains(id)) {
-            states.put(id, state);
-          } else if (state == Health.DEAD) {
-            failureCounts.add(id, id.startsWith("g") ? machine : "", false);
-          }
-        });
+    listed.forEach((id, state) -> {
+      if (watched.contains(id)) {
+        states.put(id, state);
+      } else if (state == Health.DEAD) {
+        failureCounts.add(id, id.startsWith("g") ? machine : "", false);
+      }
+    });
     var found =
         new ScanResult(failureCounts.counts(), states, Map.of(), Map.of(), List.of(), Map.of());
     return new AlertTable.Input(

@@ -143,17 +143,16 @@ class FromBeatToChatTest {
       scan.scanMore(nowNanos);
     }
     List<HealthSurvey.Group> groups = new ArrayList<>();
-    minimums.forEach(
-        (id, min) -> {
-          int live = isCountASecondOld ? lastCounts.getOrDefault(id, 0) : liveMembers(id);
-          lastCounts.put(id, liveMembers(id));
-          if (live >= min) {
-            wereMet.add(id);
-          }
-          groups.add(
-              new HealthSurvey.Group(
-                  id, id + "/", min, live, wereMet.contains(id), false, managed.get(id)));
-        });
+    minimums.forEach((id, min) -> {
+      int live = isCountASecondOld ? lastCounts.getOrDefault(id, 0) : liveMembers(id);
+      lastCounts.put(id, liveMembers(id));
+      if (live >= min) {
+        wereMet.add(id);
+      }
+      groups.add(
+          new HealthSurvey.Group(
+              id, id + "/", min, live, wereMet.contains(id), false, managed.get(id)));
+    });
     return survey(found, groups);
   }
 
@@ -176,12 +175,10 @@ class FromBeatToChatTest {
 
   private int liveMembers(String group) {
     int[] live = {0};
-    shard.forEachRow(
-        row -> {
-          String id = shard.id(row);
-          live[0] +=
-              ClientIds.hasPrefix(id, group) && health.isLiveMember(row, id, nowNanos) ? 1 : 0;
-        });
+    shard.forEachRow(row -> {
+      String id = shard.id(row);
+      live[0] += ClientIds.hasPrefix(id, group) && health.isLiveMember(row, id, nowNanos) ? 1 : 0;
+    });
     return live[0];
   }
 

@@ -31,11 +31,10 @@ class NotificationSchedulerTest {
   }
 
   private void change(String id, int count, long closedAtMillis) {
-    alerts.replaceAll(
-        old ->
-            old.key().equals(id) && old.isOpen()
-                ? alert(id, count, old.openedAtMillis(), closedAtMillis)
-                : old);
+    alerts.replaceAll(old ->
+        old.key().equals(id) && old.isOpen()
+            ? alert(id, count, old.openedAtMillis(), closedAtMillis)
+            : old);
   }
 
   private void close(String id) {

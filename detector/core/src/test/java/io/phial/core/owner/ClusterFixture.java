@@ -236,22 +236,21 @@ final class ClusterFixture {
   void gossip() {
     List<PeerStatus> members =
         infos(nodes.keySet().toArray(String[]::new)).stream()
-            .map(
-                node ->
-                    new PeerStatus(
-                        node,
-                        1,
-                        dead.contains(node.id())
-                            ? stateOfDead
-                            : pausing.contains(node.id()) ? PeerState.UNREACHABLE : PeerState.ALIVE,
-                        0,
-                        dead.contains(node.id()) ? silenceOfDeadNanos : 0,
-                        0,
-                        true,
-                        !dead.contains(node.id()),
-                        pausing.contains(node.id()),
-                        false,
-                        ""))
+            .map(node ->
+                new PeerStatus(
+                    node,
+                    1,
+                    dead.contains(node.id())
+                        ? stateOfDead
+                        : pausing.contains(node.id()) ? PeerState.UNREACHABLE : PeerState.ALIVE,
+                    0,
+                    dead.contains(node.id()) ? silenceOfDeadNanos : 0,
+                    0,
+                    true,
+                    !dead.contains(node.id()),
+                    pausing.contains(node.id()),
+                    false,
+                    ""))
             .toList();
     running().forEach(node -> node.router.onMembers(members, now));
   }

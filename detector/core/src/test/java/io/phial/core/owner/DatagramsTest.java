@@ -53,9 +53,8 @@ class DatagramsTest {
     int[] sessions = {old, f.n1.register(udp(1))};
     long[] tickets =
         IntStream.of(sessions)
-            .mapToLong(
-                session ->
-                    hasTickets ? ClusterFixture.SECRET.ticket(ID, session) : SessionTickets.NONE)
+            .mapToLong(session ->
+                hasTickets ? ClusterFixture.SECRET.ticket(ID, session) : SessionTickets.NONE)
             .toArray();
     f.n1.owner.onLocalBeats(sessions, tickets, new int[] {101, 1}, 2, f.now);
     for (int sequence = 2; sequence < 30; sequence++) {

@@ -47,28 +47,28 @@ class ReportPrecedenceTest {
   @CsvSource(
       textBlock =
           """
-        # known,    sender,      at, read, waited, gravity,   outdated
-        nothing,    http,        n1,   -1,      0, BEAT,      false
-        http,       http,        n1,    0,      0, BEAT,      false
-        http,       http,        n1,   -1,      0, BEAT,      true
-        http,       http,        n1,  500,    501, BEAT,      true
-        http,       http,        n1,  500,    499, BEAT,      false
-        http,       http,        n1,   -1,      0, SUCCESS,   true
-        http,       http,        n1,   -1,      0, CHANGE,    true
-        http,       http,        n1,   -1,      0, FAILURE,   false
-          http,       http,        n2,  500,    501, FAILURE,   true
-          http,       http,        n1,  500,    700, FAILURE,   true
-          connection, connection,  n1,  500,    501, BEAT,      false
-        connection, connection,  n2,  500,    501, BEAT,      true
-        connection, connection2, n1,  500,    501, BEAT,      true
-        session,    session,     n2,   -1,      0, BEAT,      false
-        session,    session2,    n1,   -1,      0, BEAT,      true
-        restored,   session,     n1,   -1,      0, SUCCESS,   true
-        death,      http,        n1,   -1,      0, BEAT,      true
-        death,      http,        n1,    1,      0, BEAT,      false
-        death,      http,        n1,   -1,      0, SUCCESS,   false
-        death,      http,        n1,   -1,      0, CHANGE,    false
-        """)
+          # known,    sender,      at, read, waited, gravity,   outdated
+          nothing,    http,        n1,   -1,      0, BEAT,      false
+          http,       http,        n1,    0,      0, BEAT,      false
+          http,       http,        n1,   -1,      0, BEAT,      true
+          http,       http,        n1,  500,    501, BEAT,      true
+          http,       http,        n1,  500,    499, BEAT,      false
+          http,       http,        n1,   -1,      0, SUCCESS,   true
+          http,       http,        n1,   -1,      0, CHANGE,    true
+          http,       http,        n1,   -1,      0, FAILURE,   false
+            http,       http,        n2,  500,    501, FAILURE,   true
+            http,       http,        n1,  500,    700, FAILURE,   true
+            connection, connection,  n1,  500,    501, BEAT,      false
+          connection, connection,  n2,  500,    501, BEAT,      true
+          connection, connection2, n1,  500,    501, BEAT,      true
+          session,    session,     n2,   -1,      0, BEAT,      false
+          session,    session2,    n1,   -1,      0, BEAT,      true
+          restored,   session,     n1,   -1,      0, SUCCESS,   true
+          death,      http,        n1,   -1,      0, BEAT,      true
+          death,      http,        n1,    1,      0, BEAT,      false
+          death,      http,        n1,   -1,      0, SUCCESS,   false
+          death,      http,        n1,   -1,      0, CHANGE,    false
+          """)
   void shouldTellOldNews(
       String known,
       String sender,

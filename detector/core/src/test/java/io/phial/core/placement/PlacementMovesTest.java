@@ -64,12 +64,11 @@ final class PlacementMovesTest {
     View after = Placement.compute(all.subList(1, size + 2), before);
     Set<String> changed = Set.of(all.get(0).id(), all.get(size).id(), all.get(size + 1).id());
     assertThat(moved(before, after))
-        .allSatisfy(
-            slot ->
-                assertThat(
-                        changed.contains(before.owner(slot).id())
-                            || changed.contains(after.owner(slot).id()))
-                    .isTrue());
+        .allSatisfy(slot ->
+            assertThat(
+                    changed.contains(before.owner(slot).id())
+                        || changed.contains(after.owner(slot).id()))
+                .isTrue());
   }
 
   @Property(tries = 50)

@@ -371,12 +371,11 @@ class ReplicaPropertyTest {
         ReplicationLane.FACTS, 0, before.clock(0), new Row.Text("k", "s", "", "{}"), 1_000_000, 0);
 
     Map.of(1_030_000L, 5_030_000L, 900_000L, 5_000_000L, 6_000_000L, 10_000_000L)
-        .forEach(
-            (wallMillis, clockMillis) -> {
-              Replica after = new Replica("n1", 2, 1_000_000, 0);
-              after.load(before.state(0), 0);
-              after.startClock(wallMillis, 0);
-              assertThat(after.clock(0) / 1_000).isEqualTo(clockMillis);
-            });
+        .forEach((wallMillis, clockMillis) -> {
+          Replica after = new Replica("n1", 2, 1_000_000, 0);
+          after.load(before.state(0), 0);
+          after.startClock(wallMillis, 0);
+          assertThat(after.clock(0) / 1_000).isEqualTo(clockMillis);
+        });
   }
 }

@@ -50,16 +50,15 @@ class ClientTablePropertyTest {
 
   private static void check(ClientTable table, Map<String, Integer> sessions) {
     assertThat(table.storage().size()).isEqualTo(sessions.size());
-    sessions.forEach(
-        (id, session) -> {
-          assertThat(table.machine(table.rowOf(id))).isEqualTo(machineOf(id));
-          int row = table.rowOf(id);
-          assertThat(table.id(row)).isEqualTo(id);
-          assertThat(table.storage().session(row)).isEqualTo(session);
-          if (session != 0) {
-            assertThat(table.rowOfSession(session)).isEqualTo(row);
-          }
-        });
+    sessions.forEach((id, session) -> {
+      assertThat(table.machine(table.rowOf(id))).isEqualTo(machineOf(id));
+      int row = table.rowOf(id);
+      assertThat(table.id(row)).isEqualTo(id);
+      assertThat(table.storage().session(row)).isEqualTo(session);
+      if (session != 0) {
+        assertThat(table.rowOfSession(session)).isEqualTo(row);
+      }
+    });
   }
 
   @Property(tries = 200)

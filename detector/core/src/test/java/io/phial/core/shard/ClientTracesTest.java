@@ -46,12 +46,11 @@ class ClientTracesTest {
     assertThat(trace(row).curve())
         .filteredOn(point -> point.atNanos() > from && point.atNanos() < until)
         .hasSizeGreaterThan(5)
-        .allSatisfy(
-            point ->
-                assertThat(point.phi())
-                    .isBetween(
-                        reported.get(point.atNanos()) - 0.001,
-                        reported.get(point.atNanos() + MILLI) + 0.001));
+        .allSatisfy(point ->
+            assertThat(point.phi())
+                .isBetween(
+                    reported.get(point.atNanos()) - 0.001,
+                    reported.get(point.atNanos() + MILLI) + 0.001));
   }
 
   @Test

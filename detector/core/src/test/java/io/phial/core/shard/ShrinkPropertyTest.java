@@ -61,14 +61,13 @@ class ShrinkPropertyTest {
 
   private void check() {
     assertThat(table.storage().size()).isEqualTo(sessions.size());
-    sessions.forEach(
-        (id, session) -> {
-          int row = table.rowOf(id);
-          assertThat(row).isGreaterThanOrEqualTo(0).isEqualTo(table.rowOfSession(session));
-          assertThat(table.id(row)).isEqualTo(id);
-          assertThat(table.storage().session(row)).isEqualTo(session);
-          assertThat(table.incarnation(row)).isEqualTo(1);
-        });
+    sessions.forEach((id, session) -> {
+      int row = table.rowOf(id);
+      assertThat(row).isGreaterThanOrEqualTo(0).isEqualTo(table.rowOfSession(session));
+      assertThat(table.id(row)).isEqualTo(id);
+      assertThat(table.storage().session(row)).isEqualTo(session);
+      assertThat(table.incarnation(row)).isEqualTo(1);
+    });
     assertThat(table.rowOf("nobody")).isEqualTo(ClientTable.NONE);
   }
 

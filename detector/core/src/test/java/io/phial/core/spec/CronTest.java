@@ -74,14 +74,12 @@ class CronTest {
             "2-7/2", "246",
             "*/3", "036",
             "sat,sun", "06");
-    assertSoftly(
-        softly ->
-            daysByField.forEach(
-                (field, days) ->
-                    softly
-                        .assertThat(week.stream().filter(runs("0 0 * * " + field, 7)::contains))
-                        .as(field)
-                        .isEqualTo(days.chars().mapToObj(day -> week.get(day - '0')).toList())));
+    assertSoftly(softly ->
+        daysByField.forEach((field, days) ->
+            softly
+                .assertThat(week.stream().filter(runs("0 0 * * " + field, 7)::contains))
+                .as(field)
+                .isEqualTo(days.chars().mapToObj(day -> week.get(day - '0')).toList())));
   }
 
   @Test
@@ -99,15 +97,14 @@ class CronTest {
             "0 0 13 Jan-March fri-sun", "0 0 13 1-3 *",
             "0 22-2,5,,6 * * *", "0 5,6 * * *");
 
-    plainByOdd.forEach(
-        (odd, plain) -> {
-          long millis = 20_000 * DAY_MILLIS;
-          for (int run = 0; run < 50; run++) {
-            long next = Cron.of(plain, "UTC").nextMillis(millis);
-            assertThat(Cron.of(odd, "UTC").nextMillis(millis)).as(odd).isEqualTo(next);
-            millis = next;
-          }
-        });
+    plainByOdd.forEach((odd, plain) -> {
+      long millis = 20_000 * DAY_MILLIS;
+      for (int run = 0; run < 50; run++) {
+        long next = Cron.of(plain, "UTC").nextMillis(millis);
+        assertThat(Cron.of(odd, "UTC").nextMillis(millis)).as(odd).isEqualTo(next);
+        millis = next;
+      }
+    });
     assertThat(new Schedule("@every 1h30m", "UTC", 0, 0, 0))
         .isEqualTo(new Schedule("", "", 5400 * SECOND, 0, 0));
     assertThat(new Schedule("@reboot", "UTC", 0, 0, 0)).isEqualTo(new Schedule("", "", 0, 0, 0));

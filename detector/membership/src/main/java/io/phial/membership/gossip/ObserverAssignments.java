@@ -49,11 +49,10 @@ final class ObserverAssignments {
       targetsVersion = roster.version();
       targets.forEach(peer -> peer.target = false);
       targets = List.copyOf(roster.observersOf(roster.self()));
-      targets.forEach(
-          peer -> {
-            peer.target = true;
-            roster.watch(peer);
-          });
+      targets.forEach(peer -> {
+        peer.target = true;
+        roster.watch(peer);
+      });
     }
     return targets;
   }
@@ -65,14 +64,13 @@ final class ObserverAssignments {
       left = roster.peers().size();
       // An address may have changed too.
       changed = true;
-      observed.removeIf(
-          peer -> {
-            boolean ends = peer.isGone();
-            if (ends) {
-              end(peer);
-            }
-            return ends;
-          });
+      observed.removeIf(peer -> {
+        boolean ends = peer.isGone();
+        if (ends) {
+          end(peer);
+        }
+        return ends;
+      });
     }
     int draws = 0;
     List<RosterEntry> peers = roster.peers();

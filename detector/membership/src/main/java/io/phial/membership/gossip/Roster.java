@@ -300,14 +300,13 @@ final class Roster {
 
   /** Discards idle observation state. */
   void tidy() {
-    watches.removeIf(
-        watch -> {
-          boolean idle = watch.isIdle();
-          if (idle) {
-            watch.peer.watch = null;
-          }
-          return idle;
-        });
+    watches.removeIf(watch -> {
+      boolean idle = watch.isIdle();
+      if (idle) {
+        watch.peer.watch = null;
+      }
+      return idle;
+    });
   }
 
   /** Converts an entry to the form sent to other nodes. */

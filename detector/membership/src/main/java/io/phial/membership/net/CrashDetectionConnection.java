@@ -67,14 +67,13 @@ final class CrashDetectionConnection {
     broken = false;
     forgetFailures();
     opened.exceptionHandler(e -> broken = true);
-    opened.closeHandler(
-        v -> {
-          connection = null;
-          if (!ended) {
-            onLost.accept(!broken);
-            retry();
-          }
-        });
+    opened.closeHandler(v -> {
+      connection = null;
+      if (!ended) {
+        onLost.accept(!broken);
+        retry();
+      }
+    });
     speak(opened);
   }
 

@@ -265,23 +265,21 @@ public final class GossipLoop extends VerticleBase {
 
   /** Joins the cluster. Thread-safe. */
   public void join() {
-    context.runOnContext(
-        v -> {
-          joined = true;
-          membership.start(start.seeds(), start.isMoreExpected(), System.nanoTime());
-          publishNow(System.nanoTime());
-        });
+    context.runOnContext(v -> {
+      joined = true;
+      membership.start(start.seeds(), start.isMoreExpected(), System.nanoTime());
+      publishNow(System.nanoTime());
+    });
   }
 
   /** See {@link GossipProtocol#declareGone}. Thread-safe. */
   public Future<Boolean> declareGone(String id, String reason) {
     Promise<Boolean> isGone = Promise.promise();
-    context.runOnContext(
-        v -> {
-          boolean result = membership.declareGone(id, reason, System.nanoTime());
-          publishNow(System.nanoTime());
-          isGone.complete(result);
-        });
+    context.runOnContext(v -> {
+      boolean result = membership.declareGone(id, reason, System.nanoTime());
+      publishNow(System.nanoTime());
+      isGone.complete(result);
+    });
     return isGone.future();
   }
 
@@ -292,13 +290,12 @@ public final class GossipLoop extends VerticleBase {
 
   /** Replaces the seeds. Thread-safe. */
   public void seeds(Collection<Endpoint> now) {
-    context.runOnContext(
-        v -> {
-          start.seeds(now);
-          if (joined) {
-            membership.seeds(now);
-          }
-        });
+    context.runOnContext(v -> {
+      start.seeds(now);
+      if (joined) {
+        membership.seeds(now);
+      }
+    });
   }
 
   /** The seeds, excluding this node. Thread-safe. */
@@ -335,30 +332,28 @@ public final class GossipLoop extends VerticleBase {
 
   /** Changes what this node says about itself. Thread-safe. */
   public void announce(UnaryOperator<Announcement> change) {
-    context.runOnContext(
-        v -> {
-          Announcement next = change.apply(membership.announcement());
-          if (!next.equals(membership.announcement())) {
-            membership.announce(next);
-            if (joined) {
-              publishNow(System.nanoTime());
-            }
-          }
-        });
+    context.runOnContext(v -> {
+      Announcement next = change.apply(membership.announcement());
+      if (!next.equals(membership.announcement())) {
+        membership.announce(next);
+        if (joined) {
+          publishNow(System.nanoTime());
+        }
+      }
+    });
   }
 
   /** Sends a goodbye and closes the transport. Thread-safe. */
   public Future<Void> leave() {
     Promise<Void> done = Promise.promise();
-    context.runOnContext(
-        v -> {
-          if (joined) {
-            membership.leave();
-            joined = false;
-          }
-          // Give the goodbye time to go out before closing the socket.
-          vertx.setTimer(100, id -> require().stop().onComplete(done));
-        });
+    context.runOnContext(v -> {
+      if (joined) {
+        membership.leave();
+        joined = false;
+      }
+      // Give the goodbye time to go out before closing the socket.
+      vertx.setTimer(100, id -> require().stop().onComplete(done));
+    });
     return done.future();
   }
 

@@ -104,9 +104,8 @@ final class GossipTcpConnections {
     server = opening;
     return opening
         .listen(bind.port(), bind.host())
-        .onSuccess(
-            bound ->
-                listener.onListening(bound.actualPort(), Math.min(connectionsMax, STREAMS_MAX)));
+        .onSuccess(bound ->
+            listener.onListening(bound.actualPort(), Math.min(connectionsMax, STREAMS_MAX)));
   }
 
   Future<Void> stop() {
@@ -147,15 +146,14 @@ final class GossipTcpConnections {
   void probe(String nodeId, Endpoint to, BiConsumer<String, ConnectResult> answer) {
     client
         .connect(to.port(), to.host())
-        .onComplete(
-            result -> {
-              if (result.succeeded()) {
-                result.result().close().otherwiseEmpty();
-                answer.accept(nodeId, ConnectResult.ACCEPTED);
-              } else {
-                answer.accept(nodeId, resultOf(result.cause()));
-              }
-            });
+        .onComplete(result -> {
+          if (result.succeeded()) {
+            result.result().close().otherwiseEmpty();
+            answer.accept(nodeId, ConnectResult.ACCEPTED);
+          } else {
+            answer.accept(nodeId, resultOf(result.cause()));
+          }
+        });
   }
 
   // A refusal can come from the host or a firewall (ICMP "port unreachable" looks the same).
@@ -167,28 +165,26 @@ final class GossipTcpConnections {
   void observe(Map<String, Endpoint> subjects) {
     crashConnections
         .entrySet()
-        .removeIf(
-            entry -> {
-              boolean gone = !entry.getValue().to().equals(subjects.get(entry.getKey()));
-              if (gone) {
-                entry.getValue().end();
-              }
-              return gone;
-            });
+        .removeIf(entry -> {
+          boolean gone = !entry.getValue().to().equals(subjects.get(entry.getKey()));
+          if (gone) {
+            entry.getValue().end();
+          }
+          return gone;
+        });
     subjects.forEach((id, to) -> crashConnections.computeIfAbsent(id, key -> open(key, to)));
   }
 
   /** Returns the nodes to which connections have kept failing while they were among these. */
   List<String> failingAmong(Set<String> alive) {
     List<String> failing = new ArrayList<>();
-    crashConnections.forEach(
-        (id, connection) -> {
-          if (!alive.contains(id)) {
-            connection.forgetFailures();
-          } else if (connection.keepsFailing()) {
-            failing.add(id);
-          }
-        });
+    crashConnections.forEach((id, connection) -> {
+      if (!alive.contains(id)) {
+        connection.forgetFailures();
+      } else if (connection.keepsFailing()) {
+        failing.add(id);
+      }
+    });
     Collections.sort(failing);
     return failing;
   }
@@ -219,11 +215,10 @@ final class GossipTcpConnections {
     long timer = vertx.setTimer(STRANGER_MILLIS, id -> reader.closeStranger());
     connection.handler(reader::read);
     connection.exceptionHandler(e -> connection.close().otherwiseEmpty());
-    connection.closeHandler(
-        v -> {
-          reader.ended();
-          vertx.cancelTimer(timer);
-        });
+    connection.closeHandler(v -> {
+      reader.ended();
+      vertx.cancelTimer(timer);
+    });
   }
 
   private long wastedBytes(String source) {

@@ -112,11 +112,10 @@ final class GossipTransport {
     var opened = new Datagrams(internal.owner().transport().datagramChannelFactory().newChannel());
     return opened
         .bind(internal.nettyEventLoop(), address(bind), internal.promise())
-        .compose(
-            bound -> {
-              port = opened;
-              return streams.start(bind).onFailure(e -> opened.close());
-            })
+        .compose(bound -> {
+          port = opened;
+          return streams.start(bind).onFailure(e -> opened.close());
+        })
         .mapEmpty();
   }
 

@@ -129,21 +129,20 @@ public final class SeedResolver {
   public void follow(Vertx vertx, Consumer<List<Endpoint>> onChange) {
     vertx
         .executeBlocking(this::resolve, false)
-        .onComplete(
-            done -> {
-              if (done.result() != null) {
-                onChange.accept(done.result());
-              }
-              vertx.setTimer(
-                  LOOKUP_MILLIS,
-                  timer -> {
-                    try {
-                      follow(vertx, onChange);
-                    } catch (RejectedExecutionException closing) {
-                      // Vert.x ends its workers before its timers.
-                    }
-                  });
-            });
+        .onComplete(done -> {
+          if (done.result() != null) {
+            onChange.accept(done.result());
+          }
+          vertx.setTimer(
+              LOOKUP_MILLIS,
+              timer -> {
+                try {
+                  follow(vertx, onChange);
+                } catch (RejectedExecutionException closing) {
+                  // Vert.x ends its workers before its timers.
+                }
+              });
+        });
   }
 
   private InetAddress[] addresses(String name) {

@@ -67,11 +67,10 @@ public record Announcement(long revision, boolean isHealthy, Map<String, String>
     WirePrimitives.writeNumber(revision, out);
     out.put((byte) (isHealthy ? 0 : 1));
     new TreeMap<>(metadata)
-        .forEach(
-            (key, value) -> {
-              WirePrimitives.writeString(key, out);
-              WirePrimitives.writeString(value, out);
-            });
+        .forEach((key, value) -> {
+          WirePrimitives.writeString(key, out);
+          WirePrimitives.writeString(value, out);
+        });
     return Arrays.copyOf(out.array(), out.position());
   }
 

@@ -20,20 +20,9 @@ class IsolationCheckTest {
   private List<String> after(int seconds, String... alive) {
     List<PeerStatus> members =
         Arrays.stream(alive)
-            .map(
-                id ->
-                    new PeerStatus(
-                        Fixtures.node(id),
-                        1,
-                        PeerState.ALIVE,
-                        0,
-                        0,
-                        0,
-                        false,
-                        true,
-                        false,
-                        false,
-                        ""))
+            .map(id ->
+                new PeerStatus(
+                    Fixtures.node(id), 1, PeerState.ALIVE, 0, 0, 0, false, true, false, false, ""))
             .toList();
     for (int i = 0; i < seconds; i += 5) {
       now += 5 * SECOND;

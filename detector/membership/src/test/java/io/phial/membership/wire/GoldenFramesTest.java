@@ -108,9 +108,8 @@ final class GoldenFramesTest {
       written.append(frame.getKey()).append(' ').append(HEX.formatHex(bytes)).append('\n');
     }
     StringBuilder expected = new StringBuilder();
-    golden.forEach(
-        (name, bytes) ->
-            expected.append(name).append(' ').append(HEX.formatHex(bytes)).append('\n'));
+    golden.forEach((name, bytes) ->
+        expected.append(name).append(' ').append(HEX.formatHex(bytes)).append('\n'));
     assertThat(written).hasToString(expected.toString());
     for (Map.Entry<String, byte[]> frame : golden.entrySet()) {
       assertThat(reader.decode(ByteBuffer.wrap(frame.getValue())))

@@ -99,9 +99,8 @@ public final class AdminWriter {
         () ->
             replicatedStore
                 .read(quorum)
-                .compose(
-                    current ->
-                        replicatedStore.loop().call(() -> begin(() -> edit.apply(rows), endNanos)))
+                .compose(current ->
+                    replicatedStore.loop().call(() -> begin(() -> edit.apply(rows), endNanos)))
                 .compose(result -> replicatedStore.awaitDurable(rows, quorum).map(result)));
   }
 

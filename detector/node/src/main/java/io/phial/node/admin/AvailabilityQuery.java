@@ -117,20 +117,19 @@ public final class AvailabilityQuery {
     }
     return history
         .latest(AdminWriter.KIND, Expectation.scopeOfGroup(Expectation.groupOf(group)), CHANGES_MAX)
-        .map(
-            changes -> {
-              NavigableMap<Long, Integer> minimums = new TreeMap<>();
-              int minimum = present == null ? 0 : present.min();
-              for (Row change : changes) {
-                Integer before = AdminWriter.minimumBefore(change);
-                if (before != null) {
-                  minimums.putIfAbsent(change.atMillis(), minimum);
-                  minimum = before;
-                }
-              }
-              minimums.put(Long.MIN_VALUE, minimum);
-              return minimums;
-            });
+        .map(changes -> {
+          NavigableMap<Long, Integer> minimums = new TreeMap<>();
+          int minimum = present == null ? 0 : present.min();
+          for (Row change : changes) {
+            Integer before = AdminWriter.minimumBefore(change);
+            if (before != null) {
+              minimums.putIfAbsent(change.atMillis(), minimum);
+              minimum = before;
+            }
+          }
+          minimums.put(Long.MIN_VALUE, minimum);
+          return minimums;
+        });
   }
 
   /**
@@ -152,14 +151,13 @@ public final class AvailabilityQuery {
   private Future<Optional<Incident>> absence(String node, long foundMillis, long wellMillis) {
     return history
         .latest("node", node, NODE_VERDICTS_MAX)
-        .map(
-            rows ->
-                rows.stream()
-                    .takeWhile(row -> row.text().state().equals("ALIVE"))
-                    .map(Row::atMillis)
-                    .filter(at -> at > foundMillis && at < wellMillis)
-                    .min(Long::compare)
-                    .map(at -> new Incident(foundMillis, at, at - foundMillis, 1, 0)));
+        .map(rows ->
+            rows.stream()
+                .takeWhile(row -> row.text().state().equals("ALIVE"))
+                .map(Row::atMillis)
+                .filter(at -> at > foundMillis && at < wellMillis)
+                .min(Long::compare)
+                .map(at -> new Incident(foundMillis, at, at - foundMillis, 1, 0)));
   }
 
   private Future<Optional<Incident>> incident(
@@ -169,33 +167,31 @@ public final class AvailabilityQuery {
     IdRanges clients = isGroup ? IdRanges.ofPrefixes(List.of(subject)) : IdRanges.of(subject);
     long fromMillis = foundMillis - backMillis;
     return of(clients, isGroup ? subject : "", 0, fromMillis, nowMillis, 0)
-        .compose(
-            answer -> {
-              // A downtime may end at the alert's start: during a partition, a node can date the
-              // alert from a row that later turns out to be the recovery.
-              List<Downtime> own =
-                  answer.availability.downtimes().stream()
-                      .filter(one -> one.toMillis() >= foundMillis - AlertTable.CLOCK_NOISE_MILLIS)
-                      .toList();
-              NavigableMap<Long, Long> unknowns = answer.availability.unknowns();
-              if (own.isEmpty()) {
-                long millis = unknownAfter(unknowns, foundMillis, wellMillis);
-                return Future.succeededFuture(
-                    Optional.of(new Incident(foundMillis, foundMillis + millis, 0, 0, millis))
-                        .filter(unknown -> millis > 0));
-              }
-              Downtime first = own.get(0);
-              boolean isCut = first.fromMillis() - fromMillis == first.unknownBeforeMillis();
-              if (isCut && backMillis < LOOK_BACK_MILLIS_MAX) {
-                return incident(alert, foundMillis, wellMillis, nowMillis, 16 * backMillis);
-              }
-              // An open alert cannot say what is unknown, and a new subject has no time before.
-              long beforeMillis =
-                  wellMillis == 0 || isCut ? 0 : unknownBefore(unknowns, first.fromMillis());
-              long afterMillis =
-                  unknownAfter(unknowns, own.get(own.size() - 1).toMillis(), wellMillis);
-              return Future.succeededFuture(Optional.of(sum(own, beforeMillis, afterMillis)));
-            });
+        .compose(answer -> {
+          // A downtime may end at the alert's start: during a partition, a node can date the
+          // alert from a row that later turns out to be the recovery.
+          List<Downtime> own =
+              answer.availability.downtimes().stream()
+                  .filter(one -> one.toMillis() >= foundMillis - AlertTable.CLOCK_NOISE_MILLIS)
+                  .toList();
+          NavigableMap<Long, Long> unknowns = answer.availability.unknowns();
+          if (own.isEmpty()) {
+            long millis = unknownAfter(unknowns, foundMillis, wellMillis);
+            return Future.succeededFuture(
+                Optional.of(new Incident(foundMillis, foundMillis + millis, 0, 0, millis))
+                    .filter(unknown -> millis > 0));
+          }
+          Downtime first = own.get(0);
+          boolean isCut = first.fromMillis() - fromMillis == first.unknownBeforeMillis();
+          if (isCut && backMillis < LOOK_BACK_MILLIS_MAX) {
+            return incident(alert, foundMillis, wellMillis, nowMillis, 16 * backMillis);
+          }
+          // An open alert cannot say what is unknown, and a new subject has no time before.
+          long beforeMillis =
+              wellMillis == 0 || isCut ? 0 : unknownBefore(unknowns, first.fromMillis());
+          long afterMillis = unknownAfter(unknowns, own.get(own.size() - 1).toMillis(), wellMillis);
+          return Future.succeededFuture(Optional.of(sum(own, beforeMillis, afterMillis)));
+        });
   }
 
   /** Returns the length of the unknown time that ends at a time, or 0. */

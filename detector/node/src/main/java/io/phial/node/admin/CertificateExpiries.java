@@ -91,15 +91,14 @@ public final class CertificateExpiries {
     }
     ends.sort(Comparator.comparingLong(End::atMillis).thenComparing(End::id));
     return FairShares.keep(ends, end -> ClientIds.tenant(end.id), WARNINGS_MAX).stream()
-        .map(
-            end ->
-                new Condition(
-                    "certificate:" + end.id,
-                    Alert.Kind.CERTIFICATE,
-                    end.id,
-                    1,
-                    describe(end.atMillis, nowMillis),
-                    0))
+        .map(end ->
+            new Condition(
+                "certificate:" + end.id,
+                Alert.Kind.CERTIFICATE,
+                end.id,
+                1,
+                describe(end.atMillis, nowMillis),
+                0))
         .toList();
   }
 

@@ -47,12 +47,11 @@ public final class ExpectedClients {
    * loaded.
    */
   public void start(Loop loop) {
-    expectations.onChange(
-        () -> {
-          if (expectations.all().size() <= TOLD_AT_ONCE_MAX) {
-            tell();
-          }
-        });
+    expectations.onChange(() -> {
+      if (expectations.all().size() <= TOLD_AT_ONCE_MAX) {
+        tell();
+      }
+    });
     loop.later(0, this::tell);
     loop.every(TICK_MILLIS, this::tell);
   }
@@ -68,13 +67,12 @@ public final class ExpectedClients {
       Share own = shares.getOrDefault(shard, new Share());
       shards
           .get(shard)
-          .accept(
-              (owner, health, now) -> {
-                health.expect(all);
-                owner.shard().probed().expect(own.probed);
-                owner.expect(own.ids, own.schedules, all.withinNanos(), now);
-                owner.retireForgottenJobs(expectations::isForgotten, now);
-              });
+          .accept((owner, health, now) -> {
+            health.expect(all);
+            owner.shard().probed().expect(own.probed);
+            owner.expect(own.ids, own.schedules, all.withinNanos(), now);
+            owner.retireForgottenJobs(expectations::isForgotten, now);
+          });
     }
   }
 

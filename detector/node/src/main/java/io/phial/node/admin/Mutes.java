@@ -60,12 +60,11 @@ public final class Mutes {
   public Mutes(ReplicatedStore replicatedStore) {
     this.replicatedStore = replicatedStore;
     this.writer = new AdminWriter(replicatedStore);
-    replicatedStore.listen(
-        rows -> {
-          if (rows.stream().anyMatch(row -> row.text().kind().equals(KIND))) {
-            follow();
-          }
-        });
+    replicatedStore.listen(rows -> {
+      if (rows.stream().anyMatch(row -> row.text().kind().equals(KIND))) {
+        follow();
+      }
+    });
   }
 
   private void follow() {
@@ -167,19 +166,17 @@ public final class Mutes {
         rows -> {
           List<Mute> ended =
               active().stream()
-                  .filter(
-                      mute ->
-                          mute.id.equals(prefix)
-                              && (fromMillis == 0
-                                  ? mute.from <= epochMillis()
-                                  : mute.from == fromMillis))
+                  .filter(mute ->
+                      mute.id.equals(prefix)
+                          && (fromMillis == 0
+                              ? mute.from <= epochMillis()
+                              : mute.from == fromMillis))
                   .toList();
           boolean wasActive = !ended.isEmpty();
           ended.stream()
               .filter(mute -> mute.from != fromMillis)
-              .forEach(
-                  begun ->
-                      rows.addAll(replicatedStore.remove(KIND, begun.subject(), author.name())));
+              .forEach(begun ->
+                  rows.addAll(replicatedStore.remove(KIND, begun.subject(), author.name())));
           if (replicatedStore.present(KIND, id) == null) {
             rows.addAll(replicatedStore.remove(KIND, id, author.name()));
           } else {

@@ -67,13 +67,12 @@ public final class PrefixPurge {
     if (replicatedStore.isOwn(order)) {
       replicatedStore.loop().later(DROP_MILLIS, replicatedStore::dropRemovals);
     }
-    onOwners.accept(
-        turn -> {
-          Step retire = (bound, now) -> turn.owner.retireSome(bound, prefix, isChosen, now);
-          Step drop = (bound, now) -> turn.owner.dropSomeRetired(bound, isChosen, now);
-          Runnable dropAll = () -> walk(turn, DROP_MILLIS, drop, Integer.MAX_VALUE, () -> {});
-          walk(turn, 1, retire, Integer.MAX_VALUE, dropAll);
-        });
+    onOwners.accept(turn -> {
+      Step retire = (bound, now) -> turn.owner.retireSome(bound, prefix, isChosen, now);
+      Step drop = (bound, now) -> turn.owner.dropSomeRetired(bound, isChosen, now);
+      Runnable dropAll = () -> walk(turn, DROP_MILLIS, drop, Integer.MAX_VALUE, () -> {});
+      walk(turn, 1, retire, Integer.MAX_VALUE, dropAll);
+    });
   }
 
   private interface Step {
@@ -132,11 +131,10 @@ public final class PrefixPurge {
             .filter(fact -> !fact.isRemoval())
             .map(Row::text)
             .filter(it -> !isOfJob || isChosen(it.subject(), prefix))
-            .filter(
-                it ->
-                    ClientIds.hasPrefix(
-                        isSession ? it.author() : Mutes.scopeOf(it.subject().split("\n", 2)[0]),
-                        prefix))
+            .filter(it ->
+                ClientIds.hasPrefix(
+                    isSession ? it.author() : Mutes.scopeOf(it.subject().split("\n", 2)[0]),
+                    prefix))
             .toList();
     facts.forEach(
         fact -> replicatedStore.remove(kind, fact.subject(), isSession ? fact.author() : ""));

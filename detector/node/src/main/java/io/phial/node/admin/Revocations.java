@@ -36,11 +36,10 @@ public final class Revocations {
     this.replicatedStore = replicatedStore;
     this.writer = new AdminWriter(replicatedStore);
     this.refuse = refuse;
-    replicatedStore.listen(
-        rows ->
-            rows.stream()
-                .filter(row -> row.text().kind().equals(KIND))
-                .forEach(row -> refuse.accept(row.text().subject())));
+    replicatedStore.listen(rows ->
+        rows.stream()
+            .filter(row -> row.text().kind().equals(KIND))
+            .forEach(row -> refuse.accept(row.text().subject())));
   }
 
   /** Returns all revocations, the newest first. */

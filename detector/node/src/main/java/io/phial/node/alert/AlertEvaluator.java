@@ -326,11 +326,10 @@ public final class AlertEvaluator {
     lastEventCount = events;
     var question = new HealthSurvey.Question(selfId, evaluator.isPartial, silent, table.interest());
     return port.ask(question)
-        .compose(
-            survey ->
-                compare(survey)
-                    // The answers are about the clients of the table that was replaced.
-                    .compose(isReplaced -> port.compute(() -> isReplaced || step(survey))));
+        .compose(survey ->
+            compare(survey)
+                // The answers are about the clients of the table that was replaced.
+                .compose(isReplaced -> port.compute(() -> isReplaced || step(survey))));
   }
 
   /** Fetches the facts of the nodes that are back, and returns whether they had other alerts. */

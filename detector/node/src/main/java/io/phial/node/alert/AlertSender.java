@@ -256,10 +256,9 @@ public final class AlertSender {
         rows.stream()
             .map(SavedAlert::alert)
             .filter(it -> it.openedAtMillis() == 0)
-            .filter(
-                it ->
-                    it.kind().isAboutClients()
-                        || (it.kind() == Alert.Kind.GROUP && it.basis() != Alert.Basis.CONFIRMED))
+            .filter(it ->
+                it.kind().isAboutClients()
+                    || (it.kind() == Alert.Kind.GROUP && it.basis() != Alert.Basis.CONFIRMED))
             .map(Alert::key)
             .collect(Collectors.toSet());
     Set<String> recovered =
@@ -298,14 +297,9 @@ public final class AlertSender {
         lastRequests.put(
             receiver.name(),
             send(receiver, messages.of(receiver.format(), notifications, nowMillis))
-                .andThen(
-                    answer ->
-                        onAnswer(
-                            receiver.name(),
-                            scheduler,
-                            notifications,
-                            nowMillis,
-                            answer.result())));
+                .andThen(answer ->
+                    onAnswer(
+                        receiver.name(), scheduler, notifications, nowMillis, answer.result())));
       }
     }
     AlertReceiver watchdog = settings.watchdog();
@@ -372,10 +366,9 @@ public final class AlertSender {
     failedAtMillis.compute(name, (same, before) -> answer.isOk() ? null : (Long) nowMillis);
     if (answer.isOk()) {
       notifications.stream()
-          .filter(
-              one ->
-                  one.news() == NotificationScheduler.Update.OPENED
-                      || one.news() == NotificationScheduler.Update.MISSED)
+          .filter(one ->
+              one.news() == NotificationScheduler.Update.OPENED
+                  || one.news() == NotificationScheduler.Update.MISSED)
           .forEach(one -> onTold.accept(name, one.alert()));
       scheduler.onAccepted(nowMillis);
       notifications.forEach(one -> mentioned.put(List.of(name, one.alert().key()), sentMillis));

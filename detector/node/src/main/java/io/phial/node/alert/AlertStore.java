@@ -201,10 +201,9 @@ final class AlertStore {
   private @Nullable Episodes unended(String key) {
     boolean isAwaited =
         pauses.keySet().stream()
-            .flatMap(
-                name ->
-                    Stream.ofNullable(
-                        decode(replicatedStore.present(TOLD, name + " " + key), Deliveries.class)))
+            .flatMap(name ->
+                Stream.ofNullable(
+                    decode(replicatedStore.present(TOLD, name + " " + key), Deliveries.class)))
             .anyMatch(Deliveries::awaitsEnd);
     return isAwaited ? removed(ALERT, key, Episodes.class) : null;
   }
@@ -264,25 +263,22 @@ final class AlertStore {
           };
       write.accept(List.of(CLOCK, ""), new Time(old.clockMillis, old.epochMillis, Map.of()));
       byKey(old.copy.rows)
-          .forEach(
-              (key, own) -> {
-                write.accept(List.of(ALERT, key), own);
-                old.copy.told.forEach(
-                    (name, state) ->
-                        write.accept(List.of(TOLD, name + " " + key), heardOf(own, state)));
-              });
+          .forEach((key, own) -> {
+            write.accept(List.of(ALERT, key), own);
+            old.copy.told.forEach((name, state) ->
+                write.accept(List.of(TOLD, name + " " + key), heardOf(own, state)));
+          });
     }
     replicatedStore.remove(TABLE, fact.text().subject(), "");
   }
 
   private static Map<String, Episodes> byKey(List<AlertTable.SavedAlert> rows) {
     Map<String, Episodes> byKey = new LinkedHashMap<>();
-    rows.forEach(
-        row ->
-            byKey
-                .computeIfAbsent(row.alert().key(), first -> new Episodes(new ArrayList<>(1)))
-                .rows
-                .add(row));
+    rows.forEach(row ->
+        byKey
+            .computeIfAbsent(row.alert().key(), first -> new Episodes(new ArrayList<>(1)))
+            .rows
+            .add(row));
     return byKey;
   }
 
@@ -324,35 +320,32 @@ final class AlertStore {
   /** Returns what each receiver has heard, by its name. */
   Map<String, NotificationScheduler.State> told() {
     Map<String, NotificationScheduler.State> states = new HashMap<>();
-    pauses.forEach(
-        (name, it) ->
-            states.put(
-                name,
-                new NotificationScheduler.State(
-                    new HashMap<>(), it.notBeforeMillis(), it.acceptedAtMillis())));
-    heard.forEach(
-        (name, own) -> {
-          String[] parts = name.split(" ", 2);
-          Map<Long, NotificationScheduler.Delivered> told =
-              states
-                  .computeIfAbsent(
-                      parts[0], first -> new NotificationScheduler.State(new HashMap<>(), 0, 0))
-                  .told();
-          List<Long> episodes =
-              alerts.getOrDefault(parts[parts.length - 1], new Episodes(List.of())).rows.stream()
-                  .map(AlertTable.SavedAlert::alert)
-                  .filter(alert -> alert.openedAtMillis() != 0)
-                  .map(NotificationScheduler::episode)
-                  .toList();
-          // Each side of a partition opens its own episode, but a receiver knows only the key.
-          own.told.forEach(
-              (episode, last) ->
-                  told.put(
-                      last.isOpen() && !episodes.isEmpty() && !episodes.contains(episode)
-                          ? episodes.get(episodes.size() - 1)
-                          : episode,
-                      last));
-        });
+    pauses.forEach((name, it) ->
+        states.put(
+            name,
+            new NotificationScheduler.State(
+                new HashMap<>(), it.notBeforeMillis(), it.acceptedAtMillis())));
+    heard.forEach((name, own) -> {
+      String[] parts = name.split(" ", 2);
+      Map<Long, NotificationScheduler.Delivered> told =
+          states
+              .computeIfAbsent(
+                  parts[0], first -> new NotificationScheduler.State(new HashMap<>(), 0, 0))
+              .told();
+      List<Long> episodes =
+          alerts.getOrDefault(parts[parts.length - 1], new Episodes(List.of())).rows.stream()
+              .map(AlertTable.SavedAlert::alert)
+              .filter(alert -> alert.openedAtMillis() != 0)
+              .map(NotificationScheduler::episode)
+              .toList();
+      // Each side of a partition opens its own episode, but a receiver knows only the key.
+      own.told.forEach((episode, last) ->
+          told.put(
+              last.isOpen() && !episodes.isEmpty() && !episodes.contains(episode)
+                  ? episodes.get(episodes.size() - 1)
+                  : episode,
+              last));
+    });
     states.forEach(
         (name, state) -> alerts.forEach((key, own) -> addEnds(name + " " + key, own, state)));
     return states;
@@ -417,24 +410,22 @@ final class AlertStore {
     Map<String, NotificationScheduler.State> nextPauses = new HashMap<>();
     progress
         .state()
-        .forEach(
-            (name, state) -> {
-              nextPauses.put(
-                  name,
-                  new NotificationScheduler.State(
-                      Map.of(), state.notBeforeMillis(), state.acceptedAtMillis()));
-              next.forEach((key, own) -> nextHeard.put(name + " " + key, heardOf(own, state)));
-            });
+        .forEach((name, state) -> {
+          nextPauses.put(
+              name,
+              new NotificationScheduler.State(
+                  Map.of(), state.notBeforeMillis(), state.acceptedAtMillis()));
+          next.forEach((key, own) -> nextHeard.put(name + " " + key, heardOf(own, state)));
+        });
     nextHeard.values().removeIf(own -> own.told.isEmpty());
     Map<String, Long> news = new HashMap<>();
     Map<String, Long> spoken = new HashMap<>();
     long nowMillis = clock.millis(replicatedStore.loop().nowNanos());
-    next.forEach(
-        (key, own) -> {
-          if (isCertain(own) && !isCertain(alerts.get(key))) {
-            news.put(key, nowMillis);
-          }
-        });
+    next.forEach((key, own) -> {
+      if (isCertain(own) && !isCertain(alerts.get(key))) {
+        news.put(key, nowMillis);
+      }
+    });
     for (var notice : progress.mentioned().entrySet()) {
       String name = String.join(" ", notice.getKey());
       if (!Objects.equals(nextHeard.get(name), heard.get(name))) {
@@ -464,17 +455,15 @@ final class AlertStore {
     untold.stream()
         .filter(run -> toldKeys.contains(AlertTable.key(Alert.Kind.CLIENT, run.text().subject())))
         .forEach(seenTwice::add);
-    untold.removeIf(
-        run ->
-            isWhole || !run.equals(replicatedStore.fact(JobStore.UNALERTED, run.text().subject())));
+    untold.removeIf(run ->
+        isWhole || !run.equals(replicatedStore.fact(JobStore.UNALERTED, run.text().subject())));
     seenTwice.stream()
         .filter(run -> !hasUnread())
-        .forEach(
-            run ->
-                replicatedStore.write(
-                    text(JobStore.UNALERTED, run.text().subject(), null),
-                    run.generation(),
-                    run.clock()));
+        .forEach(run ->
+            replicatedStore.write(
+                text(JobStore.UNALERTED, run.text().subject(), null),
+                run.generation(),
+                run.clock()));
     seenTwice.clear();
     return hasChanged;
   }
@@ -489,11 +478,10 @@ final class AlertStore {
     List<String> changed =
         Stream.concat(
                 next.keySet().stream(), saved.keySet().stream().filter(it -> !next.containsKey(it)))
-            .filter(
-                it ->
-                    news.containsKey(it)
-                        || (!Objects.equals(saved.get(it), next.get(it))
-                            && !unread.contains(List.of(kind, it))))
+            .filter(it ->
+                news.containsKey(it)
+                    || (!Objects.equals(saved.get(it), next.get(it))
+                        && !unread.contains(List.of(kind, it))))
             .toList();
     for (String subject : changed) {
       T value = next.get(subject);

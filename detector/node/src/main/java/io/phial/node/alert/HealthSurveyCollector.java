@@ -146,11 +146,8 @@ public final class HealthSurveyCollector {
     }
     return Future.join(answers)
         .transform(done -> counts.ofGroups())
-        .map(
-            groups ->
-                sum(
-                    answers.stream().map(Future::result).filter(Objects::nonNull).toList(),
-                    groups));
+        .map(groups ->
+            sum(answers.stream().map(Future::result).filter(Objects::nonNull).toList(), groups));
   }
 
   private Future<Answer> answer(Question question) {
@@ -160,24 +157,23 @@ public final class HealthSurveyCollector {
             .toList();
     return Future.all(parts)
         .compose(done -> queries.nodes())
-        .map(
-            nodes ->
-                new Answer(
-                    selfId,
-                    parts.stream()
-                        .mapToInt(part -> part.result().slots())
-                        .reduce(Shards::steadySlots)
-                        .orElse(0),
-                    System.currentTimeMillis(),
-                    ScanResult.sum(parts.stream().map(part -> part.result().findings()).toList()),
-                    ownProblems(nodes.usable()),
-                    Stream.concat(
-                            machines.conditions().stream(),
-                            question.node().equals(selfId)
-                                ? certificates.conditions().stream()
-                                : Stream.empty())
-                        .toList(),
-                    receivers.get()));
+        .map(nodes ->
+            new Answer(
+                selfId,
+                parts.stream()
+                    .mapToInt(part -> part.result().slots())
+                    .reduce(Shards::steadySlots)
+                    .orElse(0),
+                System.currentTimeMillis(),
+                ScanResult.sum(parts.stream().map(part -> part.result().findings()).toList()),
+                ownProblems(nodes.usable()),
+                Stream.concat(
+                        machines.conditions().stream(),
+                        question.node().equals(selfId)
+                            ? certificates.conditions().stream()
+                            : Stream.empty())
+                    .toList(),
+                receivers.get()));
   }
 
   private static Part find(ShardLoop shard, AlertTable.ScanRequest interest, long nowNanos) {

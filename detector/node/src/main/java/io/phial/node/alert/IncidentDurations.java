@@ -81,16 +81,14 @@ final class IncidentDurations {
       attempts.put(episode(row), new Attempt(row.steadyAtMillis(), nowMillis));
       round =
           round
-              .transform(
-                  done ->
-                      history.incident(
-                          row.alert(),
-                          row.beganAtMillis() + toEpochMillis,
-                          row.steadyAtMillis() == 0 ? 0 : row.steadyAtMillis() + toEpochMillis,
-                          nowMillis + toEpochMillis))
-              .onSuccess(
-                  found ->
-                      offer(row, found.map(it -> it.plus(-toEpochMillis)).orElse(null), nowMillis));
+              .transform(done ->
+                  history.incident(
+                      row.alert(),
+                      row.beganAtMillis() + toEpochMillis,
+                      row.steadyAtMillis() == 0 ? 0 : row.steadyAtMillis() + toEpochMillis,
+                      nowMillis + toEpochMillis))
+              .onSuccess(found ->
+                  offer(row, found.map(it -> it.plus(-toEpochMillis)).orElse(null), nowMillis));
     }
   }
 

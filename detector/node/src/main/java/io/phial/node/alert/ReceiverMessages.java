@@ -139,14 +139,13 @@ record ReceiverMessages(
     return notifications.stream()
         .map(Notification::alert)
         // A label with a client's own characters could look like another link.
-        .map(
-            alert ->
-                markup.apply(
-                    link(alert),
-                    "Open "
-                        + (alert.kind().isAboutPhial()
-                            ? "Phial"
-                            : title(alert).replaceAll("[^\\w/-]", "_"))))
+        .map(alert ->
+            markup.apply(
+                link(alert),
+                "Open "
+                    + (alert.kind().isAboutPhial()
+                        ? "Phial"
+                        : title(alert).replaceAll("[^\\w/-]", "_"))))
         .distinct()
         .collect(Collectors.joining(separator));
   }
@@ -379,9 +378,8 @@ record ReceiverMessages(
           + ("\n    it ran " + quoted(workloads(alert, one -> true), quote, 1_500));
     }
     return alert.members().stream()
-        .map(
-            one ->
-                "\n    " + quoted(one.id(), quote, 140) + ": " + quoted(one.reason(), quote, 120))
+        .map(one ->
+            "\n    " + quoted(one.id(), quote, 140) + ": " + quoted(one.reason(), quote, 120))
         .collect(Collectors.joining());
   }
 

@@ -86,11 +86,10 @@ final class EventSubscriber {
   /** Signals new events. Thread-safe; queues at most one task at a time. */
   private void wake() {
     if (isWoken.compareAndSet(false, true)) {
-      context.runOnContext(
-          nothing -> {
-            isWoken.set(false);
-            pump();
-          });
+      context.runOnContext(nothing -> {
+        isWoken.set(false);
+        pump();
+      });
     }
   }
 

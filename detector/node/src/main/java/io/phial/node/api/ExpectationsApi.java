@@ -127,11 +127,10 @@ public final class ExpectationsApi {
     }
     return request
         .body()
-        .map(
-            body -> {
-              parameters.put(ProbeSecrets.OPTION, body.toString());
-              return parameters;
-            });
+        .map(body -> {
+          parameters.put(ProbeSecrets.OPTION, body.toString());
+          return parameters;
+        });
   }
 
   private void expect(
@@ -166,10 +165,9 @@ public final class ExpectationsApi {
     return firstCalls
         .run(rights.tenant(), () -> calls.call(rights.tenant(), probe, certificateEnd -> {}))
         .timeout(FIRST_CALL_SECONDS_MAX, TimeUnit.SECONDS)
-        .map(
-            result ->
-                fields.put(
-                    "firstResult", Map.of("outcome", result.outcome(), "cause", result.cause())));
+        .map(result ->
+            fields.put(
+                "firstResult", Map.of("outcome", result.outcome(), "cause", result.cause())));
   }
 
   private Future<Outcome> store(
@@ -219,40 +217,37 @@ public final class ExpectationsApi {
             Boolean.parseBoolean(parameters.get("new-url")),
             AdminApi.author(request, rights),
             rights::mayExpect)
-        .map(
-            result -> {
-              Expectation stored = result.expectation();
-              Map<String, Object> body =
-                  new HashMap<>(Map.of("id", stored.id(), "min", stored.min()));
-              String change = "expects " + stored.describe();
-              if (stored.schedule() != null) {
-                body.put("schedule", stored.scheduleOptions());
-              } else if (stored.probe() != null) {
-                body.put("probe", stored.probe().shownOptions());
-              }
-              if (before != null
-                  && before.isGroup()
-                  && !stored.isGroup()
-                  && before.id().equals(stored.id())) {
-                body.put("replacedMin", before.min());
-              }
-              if (result.hasNewSecret()) {
-                body.put("pingPath", Expectation.PING_PATH + secret);
-                if (!publicUrl.isEmpty()) {
-                  body.put("pingUrl", publicUrl + Expectation.PING_PATH + secret);
-                }
-                change += " with a new ping URL";
-              }
-              if (result.isNews() || stored.management() == null) {
-                AdminApi.audit(request, rights, change);
-              }
-              return new Outcome(200, new Confirmed(body, stored.probe()));
-            })
-        .recover(
-            cause ->
-                cause instanceof NotDurableException && wanted.schedule() != null
-                    ? Future.succeededFuture(new Outcome(503, cause.getMessage() + NEW_URL_HINT))
-                    : Future.failedFuture(cause));
+        .map(result -> {
+          Expectation stored = result.expectation();
+          Map<String, Object> body = new HashMap<>(Map.of("id", stored.id(), "min", stored.min()));
+          String change = "expects " + stored.describe();
+          if (stored.schedule() != null) {
+            body.put("schedule", stored.scheduleOptions());
+          } else if (stored.probe() != null) {
+            body.put("probe", stored.probe().shownOptions());
+          }
+          if (before != null
+              && before.isGroup()
+              && !stored.isGroup()
+              && before.id().equals(stored.id())) {
+            body.put("replacedMin", before.min());
+          }
+          if (result.hasNewSecret()) {
+            body.put("pingPath", Expectation.PING_PATH + secret);
+            if (!publicUrl.isEmpty()) {
+              body.put("pingUrl", publicUrl + Expectation.PING_PATH + secret);
+            }
+            change += " with a new ping URL";
+          }
+          if (result.isNews() || stored.management() == null) {
+            AdminApi.audit(request, rights, change);
+          }
+          return new Outcome(200, new Confirmed(body, stored.probe()));
+        })
+        .recover(cause ->
+            cause instanceof NotDurableException && wanted.schedule() != null
+                ? Future.succeededFuture(new Outcome(503, cause.getMessage() + NEW_URL_HINT))
+                : Future.failedFuture(cause));
   }
 
   private Future<Outcome> forget(HttpServerRequest request, String id, Rights rights) {
@@ -261,14 +256,11 @@ public final class ExpectationsApi {
     }
     return table
         .forget(id, AdminApi.author(request, rights), rights::mayExpect)
-        .compose(
-            removed ->
-                (rights.mayExpect(id) ? retire(id) : Future.succeededFuture(false))
-                    .onSuccess(done -> AdminApi.audit(request, rights, "forgets " + id))
-                    .compose(
-                        retired ->
-                            endAlerts(
-                                id, rights, AdminApi.author(request, rights), removed, retired)));
+        .compose(removed ->
+            (rights.mayExpect(id) ? retire(id) : Future.succeededFuture(false))
+                .onSuccess(done -> AdminApi.audit(request, rights, "forgets " + id))
+                .compose(retired ->
+                    endAlerts(id, rights, AdminApi.author(request, rights), removed, retired)));
   }
 
   private Future<Outcome> endAlerts(
@@ -279,13 +271,12 @@ public final class ExpectationsApi {
     }
     return retireAlerts
         .apply(id, rights)
-        .map(
-            alerted -> {
-              if (!removed && (retired || alerted)) {
-                table.record(id, "forgets " + id, author);
-              }
-              return forgotten(removed, retired, alerted, false);
-            });
+        .map(alerted -> {
+          if (!removed && (retired || alerted)) {
+            table.record(id, "forgets " + id, author);
+          }
+          return forgotten(removed, retired, alerted, false);
+        });
   }
 
   /** A client with the same id takes a second call. */
@@ -306,11 +297,10 @@ public final class ExpectationsApi {
   private Future<Boolean> retire(String id) {
     return reports
         .request(Report.Goodbye.retire(id))
-        .compose(
-            reply ->
-                reply instanceof Reply.Refused
-                    ? Future.failedFuture("the owner did not confirm: " + reply)
-                    : Future.succeededFuture(reply instanceof Reply.Applied));
+        .compose(reply ->
+            reply instanceof Reply.Refused
+                ? Future.failedFuture("the owner did not confirm: " + reply)
+                : Future.succeededFuture(reply instanceof Reply.Applied));
   }
 
   static Future<Outcome> forbidden(String id) {

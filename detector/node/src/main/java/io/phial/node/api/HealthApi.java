@@ -86,11 +86,10 @@ public final class HealthApi {
       scrape =
           scrape
               .transform(previous -> vertx.timer(SCRAPE_PAUSE_MILLIS))
-              .compose(
-                  paused -> {
-                    isScrapePlanned = false;
-                    return routes.scrape(metrics::scrapeWithoutNames);
-                  });
+              .compose(paused -> {
+                isScrapePlanned = false;
+                return routes.scrape(metrics::scrapeWithoutNames);
+              });
     }
     return scrape;
   }

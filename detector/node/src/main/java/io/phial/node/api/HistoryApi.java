@@ -92,9 +92,8 @@ public final class HistoryApi {
             parameters.getOrDefault("state", ""));
     return () ->
         isPartial()
-            .compose(
-                isPartial ->
-                    saved.search(search).compose(page -> encode(page, readable, isPartial)));
+            .compose(isPartial ->
+                saved.search(search).compose(page -> encode(page, readable, isPartial)));
   }
 
   private Future<Buffer> encode(Page page, IdRanges ids, boolean isPartial) {
@@ -120,31 +119,27 @@ public final class HistoryApi {
     String group = rights.mayRead(prefix) || rights.mayRead(prefix + "/") ? prefix : "";
     return () ->
         isPartial()
-            .compose(
-                isPartial ->
-                    availability
-                        .of(clients, group, minimum, fromMillis, toMillis, parts)
-                        .compose(
-                            found ->
-                                encode(
-                                    () ->
-                                        HistoryResponses.availability(
-                                            found.availability(),
-                                            found.unknown(),
-                                            fromMillis,
-                                            toMillis,
-                                            isPartial))));
+            .compose(isPartial ->
+                availability
+                    .of(clients, group, minimum, fromMillis, toMillis, parts)
+                    .compose(found ->
+                        encode(() ->
+                            HistoryResponses.availability(
+                                found.availability(),
+                                found.unknown(),
+                                fromMillis,
+                                toMillis,
+                                isPartial))));
   }
 
   /** Waits briefly for the newest rows to reach the disk, and tells whether any may be missing. */
   private Future<Boolean> isPartial() {
     return replicatedStore
         .whenSaved()
-        .compose(
-            done ->
-                replicatedStore
-                    .loop()
-                    .call(() -> Future.succeededFuture(replicatedStore.mayLackHistory())))
+        .compose(done ->
+            replicatedStore
+                .loop()
+                .call(() -> Future.succeededFuture(replicatedStore.mayLackHistory())))
         .timeout(DISK_MILLIS_MAX, TimeUnit.MILLISECONDS)
         .otherwise(true);
   }

@@ -309,12 +309,11 @@ public final class HttpApi {
     }
     return routes
         .listen(sockets.secure(options()), http.tlsPort(), bind)
-        .map(
-            listening -> {
-              tlsPort = listening.actualPort();
-              sockets.follow(listening::updateSSLOptions);
-              return null;
-            });
+        .map(listening -> {
+          tlsPort = listening.actualPort();
+          sockets.follow(listening::updateSSLOptions);
+          return null;
+        });
   }
 
   /** Ends the event streams and closes the ports after a short wait for pending responses. */
@@ -393,11 +392,10 @@ public final class HttpApi {
         id,
         queries
             .client(id, Boolean.parseBoolean(parameters.get("local")))
-            .compose(
-                found ->
-                    found.isEmpty()
-                        ? Future.succeededFuture(found)
-                        : withPast.apply(found.get()).map(Optional::of)));
+            .compose(found ->
+                found.isEmpty()
+                    ? Future.succeededFuture(found)
+                    : withPast.apply(found.get()).map(Optional::of)));
   }
 
   private void summary(HttpServerRequest request, Rights rights) {

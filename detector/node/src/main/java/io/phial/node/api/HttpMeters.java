@@ -29,11 +29,10 @@ final class HttpMeters extends Counters {
   /** Counts a new connection and evicts another one if the limit is exceeded. */
   void connected(HttpConnection connection, ConnectionLimit room) {
     connections.incrementAndGet();
-    connection.closeHandler(
-        nothing -> {
-          connections.decrementAndGet();
-          room.closed(connection);
-        });
+    connection.closeHandler(nothing -> {
+      connections.decrementAndGet();
+      room.closed(connection);
+    });
     if (room.opened(connection)) {
       refused.increment();
     }

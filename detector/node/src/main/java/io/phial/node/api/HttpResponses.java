@@ -40,18 +40,17 @@ final class HttpResponses {
   /** Answers when the future completes, or with 503 when it fails or takes too long. */
   <T> void later(HttpServerRequest request, Future<T> future, Consumer<T> onSuccess) {
     inTime(future)
-        .onComplete(
-            done -> {
-              if (done.failed()) {
-                failed(request, done.cause());
-                return;
-              }
-              try {
-                onSuccess.accept(done.result());
-              } catch (RuntimeException e) {
-                failed(request, e);
-              }
-            });
+        .onComplete(done -> {
+          if (done.failed()) {
+            failed(request, done.cause());
+            return;
+          }
+          try {
+            onSuccess.accept(done.result());
+          } catch (RuntimeException e) {
+            failed(request, e);
+          }
+        });
   }
 
   /** Runs work for a request when its turn has come, unless it has been answered or closed. */

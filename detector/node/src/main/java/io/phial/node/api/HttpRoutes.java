@@ -162,31 +162,27 @@ final class HttpRoutes {
   void addSignIn(SignIn signIn) {
     guard.accept(signIn);
     others(signIn::take);
-    others(
-        request -> {
-          boolean isIn = request.method().equals(HttpMethod.POST);
-          if (!"/sign-in".equals(request.path())
-              || !(isIn || request.method().equals(HttpMethod.DELETE))) {
-            return false;
-          }
-          Context own = vertx.getOrCreateContext();
-          (isIn ? signIn.signIn(request) : signIn.signOut(request))
-              .onComplete(
-                  done ->
-                      own.runOnContext(
-                          onLoop -> {
-                            if (done.succeeded()) {
-                              answers.json(request, 200, Map.of("signedIn", isIn));
-                            } else if (done.cause() instanceof NotDurableException
-                                || done.cause() instanceof StorageQuota.FullException) {
-                              answers.error(
-                                  request, 503, String.valueOf(done.cause().getMessage()));
-                            } else {
-                              guard.unverified(request, done.cause());
-                            }
-                          }));
-          return true;
-        });
+    others(request -> {
+      boolean isIn = request.method().equals(HttpMethod.POST);
+      if (!"/sign-in".equals(request.path())
+          || !(isIn || request.method().equals(HttpMethod.DELETE))) {
+        return false;
+      }
+      Context own = vertx.getOrCreateContext();
+      (isIn ? signIn.signIn(request) : signIn.signOut(request))
+          .onComplete(done ->
+              own.runOnContext(onLoop -> {
+                if (done.succeeded()) {
+                  answers.json(request, 200, Map.of("signedIn", isIn));
+                } else if (done.cause() instanceof NotDurableException
+                    || done.cause() instanceof StorageQuota.FullException) {
+                  answers.error(request, 503, String.valueOf(done.cause().getMessage()));
+                } else {
+                  guard.unverified(request, done.cause());
+                }
+              }));
+      return true;
+    });
   }
 
   /** Adds a handler that sees each request before the router, and returns true to keep it. */
@@ -220,11 +216,10 @@ final class HttpRoutes {
     return server
         .requestHandler(this::handle)
         .invalidRequestHandler(request -> malformed(request, options))
-        .connectionHandler(
-            connection -> {
-              meters.connected(connection, room);
-              backlog.watch(connection);
-            })
+        .connectionHandler(connection -> {
+          meters.connected(connection, room);
+          backlog.watch(connection);
+        })
         .exceptionHandler(cause -> meters.invalid.increment())
         .listen(port, bind)
         .onSuccess(bound -> connections.limitPort(bound.actualPort(), options.isSsl()));

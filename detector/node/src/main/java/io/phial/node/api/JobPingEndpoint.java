@@ -59,13 +59,11 @@ record JobPingEndpoint(
       request.pause();
       unknown
           .run(SourceAddress.of(request.remoteAddress().hostAddress()), table::whenSure)
-          .onComplete(
-              sure ->
-                  own.runOnContext(
-                      onLoop -> {
-                        answer(request, parts, sure.succeeded());
-                        request.resume();
-                      }));
+          .onComplete(sure ->
+              own.runOnContext(onLoop -> {
+                answer(request, parts, sure.succeeded());
+                request.resume();
+              }));
     }
     return true;
   }

@@ -57,18 +57,17 @@ final class RequestGuard {
     }
     // The body must wait until its handler is set.
     request.pause();
-    found.onComplete(
-        done -> {
-          try {
-            // A job may send its beat and close without waiting for the response.
-            if (required == RequiredRight.BEAT || !request.response().closed()) {
-              decide(request, required, found, admitted);
-            }
-          } catch (RuntimeException e) {
-            answers.failed(request, e);
-          }
-          request.resume();
-        });
+    found.onComplete(done -> {
+      try {
+        // A job may send its beat and close without waiting for the response.
+        if (required == RequiredRight.BEAT || !request.response().closed()) {
+          decide(request, required, found, admitted);
+        }
+      } catch (RuntimeException e) {
+        answers.failed(request, e);
+      }
+      request.resume();
+    });
   }
 
   private void decide(

@@ -70,15 +70,14 @@ public final class Runbook {
     return HEAD
         + Pattern.compile("(?m)^## (.*)(?:\n<p>Causes: (.*))?")
             .matcher(text)
-            .replaceAll(
-                heading ->
-                    "</section><section class=\"card\" id=\""
-                        + anchor(heading.group(1))
-                        + "\">"
-                        + (heading.group(2) == null
-                            ? ""
-                            : heading.group(2).replaceAll("`(.+?)`,?", "<span id=\"$1\"></span>"))
-                        + "<h2>$1</h2>")
+            .replaceAll(heading ->
+                "</section><section class=\"card\" id=\""
+                    + anchor(heading.group(1))
+                    + "\">"
+                    + (heading.group(2) == null
+                        ? ""
+                        : heading.group(2).replaceAll("`(.+?)`,?", "<span id=\"$1\"></span>"))
+                    + "<h2>$1</h2>")
             .replaceAll("`(.+?)`", "<code>$1</code>")
         + "</section></main>\n";
   }

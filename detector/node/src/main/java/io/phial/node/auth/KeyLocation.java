@@ -122,12 +122,11 @@ record KeyLocation(String name, @Nullable Path serviceAccount) {
     }
     response.exceptionHandler(whole::tryFail);
     response.endHandler(end -> whole.tryComplete(all.toString(UTF_8)));
-    response.handler(
-        chunk -> {
-          if (all.length() > BYTES_MAX || all.appendBuffer(chunk).length() > BYTES_MAX) {
-            whole.tryFail(TOO_LONG);
-          }
-        });
+    response.handler(chunk -> {
+      if (all.length() > BYTES_MAX || all.appendBuffer(chunk).length() > BYTES_MAX) {
+        whole.tryFail(TOO_LONG);
+      }
+    });
     return whole.future();
   }
 

@@ -99,17 +99,16 @@ final class OpenIdProvider {
     request.headers().remove("authorization");
     request.pause();
     client()
-        .onComplete(
-            found -> {
-              if (found.succeeded()) {
-                current = request;
-                found.result().router.handle(request);
-                current = null;
-              } else {
-                fail(request, 503, found.cause());
-              }
-              request.resume();
-            });
+        .onComplete(found -> {
+          if (found.succeeded()) {
+            current = request;
+            found.result().router.handle(request);
+            current = null;
+          } else {
+            fail(request, 503, found.cause());
+          }
+          request.resume();
+        });
     return true;
   }
 
@@ -122,22 +121,20 @@ final class OpenIdProvider {
     // A renewal that nobody awaits would use up a refresh token that the provider rotates.
     long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS / 2);
     return client()
-        .compose(
-            found ->
-                renewals.run(
-                    SourceAddress.of(host),
-                    () -> endNanos - System.nanoTime() > 0,
-                    () -> found.oauth.refresh(user)))
+        .compose(found ->
+            renewals.run(
+                SourceAddress.of(host),
+                () -> endNanos - System.nanoTime() > 0,
+                () -> found.oauth.refresh(user)))
         .timeout(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
         .map(Tokens::of)
-        .recover(
-            cause ->
-                Future.failedFuture(
-                    String.valueOf(cause.getMessage()).contains("invalid_grant")
-                        ? new AuthenticationException("the provider has ended the sign-in")
-                        : new AuthenticationException(
-                            "the provider does not renew the sign-in: " + Outbound.describe(cause),
-                            RETRY_MILLIS)));
+        .recover(cause ->
+            Future.failedFuture(
+                String.valueOf(cause.getMessage()).contains("invalid_grant")
+                    ? new AuthenticationException("the provider has ended the sign-in")
+                    : new AuthenticationException(
+                        "the provider does not renew the sign-in: " + Outbound.describe(cause),
+                        RETRY_MILLIS)));
   }
 
   /** A provider that is down must not keep a node from starting, so the first use finds it. */
@@ -179,13 +176,12 @@ final class OpenIdProvider {
                     SourceAddress.of(request.remoteAddress().hostAddress()),
                     () -> !request.response().closed(),
                     () -> super.authenticate(code))
-                .compose(
-                    user -> {
-                      Tokens tokens = Tokens.of(user);
-                      return openSession
-                          .apply(tokens.access, tokens.refresh)
-                          .map(cookie -> User.create(new JsonObject().put("cookie", cookie)));
-                    });
+                .compose(user -> {
+                  Tokens tokens = Tokens.of(user);
+                  return openSession
+                      .apply(tokens.access, tokens.refresh)
+                      .map(cookie -> User.create(new JsonObject().put("cookie", cookie)));
+                });
           }
         };
     Router router = Router.router(vertx);
@@ -218,23 +214,21 @@ final class OpenIdProvider {
     }
     ((RoutingContextInternal) context).setSession(flow);
     boolean isSecure = config.publicUrl().startsWith("https:");
-    context.addHeadersEndHandler(
-        head -> {
-          String value =
-              isCallback ? "" : flow.<String>get("state") + "." + flow.<String>get("pkce");
-          context
-              .response()
-              .addCookie(
-                  Cookie.cookie(FLOW_COOKIE, value)
-                      .setHttpOnly(true)
-                      .setSecure(isSecure)
-                      .setSameSite(CookieSameSite.LAX)
-                      .setMaxAge(isCallback ? 0 : FLOW_SECONDS));
-          if (context.user() != null
-              && context.user().principal().getMap().get("cookie") instanceof Cookie session) {
-            context.response().addCookie(session.setSecure(isSecure));
-          }
-        });
+    context.addHeadersEndHandler(head -> {
+      String value = isCallback ? "" : flow.<String>get("state") + "." + flow.<String>get("pkce");
+      context
+          .response()
+          .addCookie(
+              Cookie.cookie(FLOW_COOKIE, value)
+                  .setHttpOnly(true)
+                  .setSecure(isSecure)
+                  .setSameSite(CookieSameSite.LAX)
+                  .setMaxAge(isCallback ? 0 : FLOW_SECONDS));
+      if (context.user() != null
+          && context.user().principal().getMap().get("cookie") instanceof Cookie session) {
+        context.response().addCookie(session.setSecure(isSecure));
+      }
+    });
     context.next();
   }
 

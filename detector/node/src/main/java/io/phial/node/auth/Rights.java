@@ -183,10 +183,9 @@ public record Rights(
   public boolean mayReadSome(String prefix) {
     String stem = prefix.replaceFirst("\\*$", "");
     return read.stream()
-        .anyMatch(
-            own ->
-                ClientIds.hasPrefix(stem, own)
-                    || ClientIds.hasPrefix(own.replaceFirst("\\*$", ""), prefix));
+        .anyMatch(own ->
+            ClientIds.hasPrefix(stem, own)
+                || ClientIds.hasPrefix(own.replaceFirst("\\*$", ""), prefix));
   }
 
   /** True if the caller may see this event. Any read right shows the events of nodes. */

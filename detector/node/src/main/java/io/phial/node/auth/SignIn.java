@@ -88,22 +88,20 @@ public final class SignIn {
     Context own = Vertx.currentContext();
     return access
         .authenticate(token, null, "sign-in")
-        .compose(
-            rights -> {
-              TokenClaims.require(
-                  !rights.read().isEmpty(), "the token is valid, but it has no read right");
-              long nowMillis = System.currentTimeMillis();
-              long endMillis =
-                  Math.min(
-                      nowMillis + BrowserSessions.LIFETIME_MILLIS_MAX,
-                      refreshToken.isEmpty() ? rights.expiresAtMillis() : Long.MAX_VALUE);
-              Future<String> value =
-                  sessions.open(
-                      rights,
-                      new Session(token, refreshToken, rights.credential().id(), endMillis));
-              return Future.fromCompletionStage(value.toCompletionStage(), own)
-                  .map(text -> cookie(text).setMaxAge((endMillis - nowMillis) / 1_000));
-            });
+        .compose(rights -> {
+          TokenClaims.require(
+              !rights.read().isEmpty(), "the token is valid, but it has no read right");
+          long nowMillis = System.currentTimeMillis();
+          long endMillis =
+              Math.min(
+                  nowMillis + BrowserSessions.LIFETIME_MILLIS_MAX,
+                  refreshToken.isEmpty() ? rights.expiresAtMillis() : Long.MAX_VALUE);
+          Future<String> value =
+              sessions.open(
+                  rights, new Session(token, refreshToken, rights.credential().id(), endMillis));
+          return Future.fromCompletionStage(value.toCompletionStage(), own)
+              .map(text -> cookie(text).setMaxAge((endMillis - nowMillis) / 1_000));
+        });
   }
 
   /** It has no path. The browser then takes the page's own, also below the path of a proxy. */
@@ -140,25 +138,23 @@ public final class SignIn {
     OpenIdProvider issuer = provider;
     if (issuer != null && !session.refreshToken().isEmpty()) {
       present =
-          present.transform(
-              checked -> {
-                if (checked.failed()) {
-                  return renew(issuer, cookie, session, host);
-                } else if (checked.result().expiresAtMillis() - System.currentTimeMillis()
-                    < RENEW_BEFORE_MILLIS) {
-                  renew(issuer, cookie, session, host).otherwiseEmpty();
-                }
-                return Future.succeededFuture(checked.result());
-              });
+          present.transform(checked -> {
+            if (checked.failed()) {
+              return renew(issuer, cookie, session, host);
+            } else if (checked.result().expiresAtMillis() - System.currentTimeMillis()
+                < RENEW_BEFORE_MILLIS) {
+              renew(issuer, cookie, session, host).otherwiseEmpty();
+            }
+            return Future.succeededFuture(checked.result());
+          });
     }
     // A stream asks again and again, so it too ends with a sign-out.
-    return present.map(
-        rights ->
-            rights
-                .forPage()
-                .from(new Rights.Credential(session.firstId(), access::isRevoked))
-                .trustedWhile(
-                    () -> rights.isTrusted().getAsBoolean() && sessions.find(cookie) != null));
+    return present.map(rights ->
+        rights
+            .forPage()
+            .from(new Rights.Credential(session.firstId(), access::isRevoked))
+            .trustedWhile(
+                () -> rights.isTrusted().getAsBoolean() && sessions.find(cookie) != null));
   }
 
   private Future<Rights> renew(OpenIdProvider issuer, String cookie, Session session, String host) {
@@ -169,24 +165,20 @@ public final class SignIn {
     Future<Rights> renewed =
         issuer
             .refresh(session.refreshToken(), host)
-            .compose(
-                tokens -> {
-                  sessions.renew(
-                      cookie,
-                      new Session(
-                          tokens.access(),
-                          tokens.refresh().isEmpty() ? session.refreshToken() : tokens.refresh(),
-                          session.firstId(),
-                          session.endMillis()));
-                  return access.authenticate(tokens.access(), null, host);
-                });
+            .compose(tokens -> {
+              sessions.renew(
+                  cookie,
+                  new Session(
+                      tokens.access(),
+                      tokens.refresh().isEmpty() ? session.refreshToken() : tokens.refresh(),
+                      session.firstId(),
+                      session.endMillis()));
+              return access.authenticate(tokens.access(), null, host);
+            });
     renewals.put(cookie, renewed);
     // Keeping the outcome for a moment limits the calls to the provider.
-    renewed.onComplete(
-        done ->
-            Vertx.currentContext()
-                .owner()
-                .setTimer(RETRY_MILLIS, timer -> renewals.remove(cookie)));
+    renewed.onComplete(done ->
+        Vertx.currentContext().owner().setTimer(RETRY_MILLIS, timer -> renewals.remove(cookie)));
     return renewed;
   }
 }

@@ -121,20 +121,18 @@ final class TokenVerifier {
                 token.length(),
                 () -> own.isShared || isAwaited.getAsBoolean(),
                 () -> check(token))
-            .exceptionallyCompose(
-                failure ->
-                    failure instanceof UnknownKey unknown
-                        ? checkWithNewKeys(token, host, unknown)
-                        : CompletableFuture.failedFuture(failure))
-            .whenComplete(
-                (rights, failure) -> {
-                  pending.remove(token);
-                  if (failure == null) {
-                    result.complete(rights);
-                  } else {
-                    result.completeExceptionally(explain(failure));
-                  }
-                });
+            .exceptionallyCompose(failure ->
+                failure instanceof UnknownKey unknown
+                    ? checkWithNewKeys(token, host, unknown)
+                    : CompletableFuture.failedFuture(failure))
+            .whenComplete((rights, failure) -> {
+              pending.remove(token);
+              if (failure == null) {
+                result.complete(rights);
+              } else {
+                result.completeExceptionally(explain(failure));
+              }
+            });
     return result;
   }
 

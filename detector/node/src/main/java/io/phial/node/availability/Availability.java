@@ -103,14 +103,13 @@ public record Availability(
       int partCount) {
     Map<String, Shares> clients = new TreeMap<>();
     List<Change> all = new ArrayList<>();
-    timelines.forEach(
-        (id, timeline) -> {
-          List<Change> changes = changes(timeline, unknown, fromMillis, toMillis);
-          if (!changes.isEmpty()) {
-            clients.put(id, new Sum(unknown, fromMillis, toMillis, 0).of(changes, new TreeMap<>()));
-            all.addAll(changes);
-          }
-        });
+    timelines.forEach((id, timeline) -> {
+      List<Change> changes = changes(timeline, unknown, fromMillis, toMillis);
+      if (!changes.isEmpty()) {
+        clients.put(id, new Sum(unknown, fromMillis, toMillis, 0).of(changes, new TreeMap<>()));
+        all.addAll(changes);
+      }
+    });
     minimums
         .subMap(fromMillis, toMillis)
         .keySet()

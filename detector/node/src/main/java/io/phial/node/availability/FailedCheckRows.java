@@ -59,12 +59,11 @@ public final class FailedCheckRows {
       rest.unflushedMillis().forEach(at -> checks.putIfAbsent(at, at + rest.lengthMillis()));
     }
     NavigableMap<Long, Long> stretches = new TreeMap<>();
-    checks.forEach(
-        (from, to) -> {
-          var last = stretches.lastEntry();
-          stretches.merge(
-              last != null && last.getValue() >= from ? last.getKey() : from, to, Math::max);
-        });
+    checks.forEach((from, to) -> {
+      var last = stretches.lastEntry();
+      stretches.merge(
+          last != null && last.getValue() >= from ? last.getKey() : from, to, Math::max);
+    });
     return stretches;
   }
 }

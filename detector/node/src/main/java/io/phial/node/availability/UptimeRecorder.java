@@ -152,10 +152,9 @@ public final class UptimeRecorder {
       boolean wasRestarting =
           atMillis - since < NAMED_MILLIS
               && latest.stream()
-                  .anyMatch(
-                      it ->
-                          PROOFS.contains(it.text().state())
-                              && !Objects.equals(since, sinceMillis(it)));
+                  .anyMatch(it ->
+                      PROOFS.contains(it.text().state())
+                          && !Objects.equals(since, sinceMillis(it)));
       for (BlindCause cause : BlindCause.values()) {
         Long fromMillis =
             RowJsonParser.read(

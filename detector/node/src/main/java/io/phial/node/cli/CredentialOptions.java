@@ -39,12 +39,10 @@ final class CredentialOptions {
     if (credentials == null) {
       try {
         credentials =
-            Credentials.warningTo(
-                    text ->
-                        command
-                            .getErr()
-                            .println(
-                                "warning: " + Terminal.escape(AccessErrorText.withAdvice(text))))
+            Credentials.warningTo(text ->
+                    command
+                        .getErr()
+                        .println("warning: " + Terminal.escape(AccessErrorText.withAdvice(text))))
                 .withSettings(token, tokenFile, caFile);
       } catch (IllegalArgumentException e) {
         String ofToken = tokenFile.isEmpty() ? "PHIAL_TOKEN: " : "--token-file: ";

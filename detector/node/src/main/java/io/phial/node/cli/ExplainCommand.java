@@ -29,16 +29,15 @@ final class ExplainCommand extends QueryCommand {
   private static String text(
       ClientOrNode subject, Map<String, String> paragraphs, Terminal terminal) {
     StringBuilder text = new StringBuilder(subject.headline(terminal)).append(".\n\n");
-    paragraphs.forEach(
-        (topic, sentences) ->
-            text.append(terminal.bold(Explanation.capitalized(topic)))
-                .append(" ".repeat(LABEL_WIDTH - topic.length()))
-                .append(
-                    sentences
-                        .lines()
-                        .map(line -> terminal.wrap(line, LABEL_WIDTH))
-                        .collect(Collectors.joining("\n" + " ".repeat(LABEL_WIDTH))))
-                .append('\n'));
+    paragraphs.forEach((topic, sentences) ->
+        text.append(terminal.bold(Explanation.capitalized(topic)))
+            .append(" ".repeat(LABEL_WIDTH - topic.length()))
+            .append(
+                sentences
+                    .lines()
+                    .map(line -> terminal.wrap(line, LABEL_WIDTH))
+                    .collect(Collectors.joining("\n" + " ".repeat(LABEL_WIDTH))))
+            .append('\n'));
     return text + ClientsCommand.history(subject.row(), terminal);
   }
 }

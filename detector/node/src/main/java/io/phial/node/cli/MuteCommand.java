@@ -74,14 +74,13 @@ final class MuteCommand extends QueryCommand {
     TextTable table = new TextTable("PREFIX", "FROM", "UNTIL", "REASON", "BY").omitIfEmpty("FROM");
     answer
         .objects("mutes")
-        .forEach(
-            mute ->
-                table.row(
-                    mute.text("id"),
-                    from(mute),
-                    until(mute),
-                    mute.text("reason"),
-                    mute.text("author")));
+        .forEach(mute ->
+            table.row(
+                mute.text("id"),
+                from(mute),
+                until(mute),
+                mute.text("reason"),
+                mute.text("author")));
     return (answer.list("mutes").isEmpty() ? "Nothing is muted.\n" : table.render(terminal))
         + (answer.is("partial") ? "The list may be out of date.\n" : "");
   }

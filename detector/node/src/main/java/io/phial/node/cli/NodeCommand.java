@@ -68,11 +68,10 @@ final class NodeCommand implements Callable<Integer> {
     ConfigLoader.Loaded loaded = source.latest();
     NodeConfig config = loaded.config();
     // Tools such as logrotate send it to ask a server to read its files again.
-    signals.onHangUp(
-        () -> {
-          LOG.info("got SIGHUP, so this node reads its receivers and expectations again");
-          source.ask();
-        });
+    signals.onHangUp(() -> {
+      LOG.info("got SIGHUP, so this node reads its receivers and expectations again");
+      source.ask();
+    });
     signals.install(config.get(Settings.NODE_STOP_TIMEOUT).toMillis());
     // Bypass the lock in System.err, since only one thread writes the log.
     OutputStream err = new FileOutputStream(FileDescriptor.err);

@@ -42,11 +42,10 @@ final class PhialCommand {
   static String unknown(List<String> words, Set<String> commands) {
     String advice =
         Stream.concat(commands.stream(), Stream.of("help", "version"))
-            .filter(
-                name ->
-                    words.stream()
-                        .filter(word -> !word.startsWith("-"))
-                        .anyMatch(word -> EditDistance.distance(name, word) <= word.length() / 3))
+            .filter(name ->
+                words.stream()
+                    .filter(word -> !word.startsWith("-"))
+                    .anyMatch(word -> EditDistance.distance(name, word) <= word.length() / 3))
             .map(name -> "did you mean 'phial " + name + "'?")
             .findFirst()
             .orElse("'phial help' lists them");

@@ -102,14 +102,13 @@ final class AuthenticatedBusTransport implements Transport {
           .addListener(closed -> done.tryFailure(new IOException(to + " did not prove the key")));
       context
           .connect(to, from)
-          .addListener(
-              connected -> {
-                if (connected.isSuccess()) {
-                  send(channel, greeting);
-                } else {
-                  done.tryFailure(connected.cause());
-                }
-              });
+          .addListener(connected -> {
+            if (connected.isSuccess()) {
+              send(channel, greeting);
+            } else {
+              done.tryFailure(connected.cause());
+            }
+          });
     }
   }
 

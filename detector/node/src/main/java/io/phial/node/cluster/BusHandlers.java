@@ -67,12 +67,11 @@ final class BusHandlers {
           new ClusterException(Reason.REFUSED, "too many requests in flight"));
     }
     Promise<Buffer> answer = Promise.promise();
-    context.runOnContext(
-        v ->
-            handle(handler, request.body())
-                .timeout(HANDLER_SECONDS_MAX, TimeUnit.SECONDS)
-                .compose(this::bounded)
-                .onComplete(answer));
+    context.runOnContext(v ->
+        handle(handler, request.body())
+            .timeout(HANDLER_SECONDS_MAX, TimeUnit.SECONDS)
+            .compose(this::bounded)
+            .onComplete(answer));
     return answer.future().onComplete(done -> serving.decrementAndGet());
   }
 

@@ -73,10 +73,9 @@ public final class ClusterException extends RuntimeException {
 
   static boolean isTimeout(Throwable failure) {
     return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-        .anyMatch(
-            it ->
-                it instanceof OperationTimeoutException
-                    || (it instanceof ClusterException own && own.reason == Reason.TIMEOUT));
+        .anyMatch(it ->
+            it instanceof OperationTimeoutException
+                || (it instanceof ClusterException own && own.reason == Reason.TIMEOUT));
   }
 
   /** Returns the kind of failure. */

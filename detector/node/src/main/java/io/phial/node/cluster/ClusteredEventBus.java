@@ -109,13 +109,12 @@ final class ClusteredEventBus {
     publishing.incrementAndGet();
     CompletableFuture<Void> written = new CompletableFuture<>();
     var unused =
-        written.whenComplete(
-            (none, failure) -> {
-              publishing.decrementAndGet();
-              if (failure != null) {
-                meters.publicationsDropped.increment();
-              }
-            });
+        written.whenComplete((none, failure) -> {
+          publishing.decrementAndGet();
+          if (failure != null) {
+            meters.publicationsDropped.increment();
+          }
+        });
     onLoop(
         () -> {
           Buffer sealed = seal.seal(TOPICS, frame);

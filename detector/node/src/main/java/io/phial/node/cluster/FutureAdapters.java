@@ -21,19 +21,18 @@ final class FutureAdapters {
   static <T> CompletableFuture<T> within(
       String what, Duration timeout, CompletionStage<T> stage, Executor executor) {
     CompletableFuture<T> own = new CompletableFuture<>();
-    stage.whenComplete(
-        (value, failure) -> {
-          Runnable end =
-              failure == null
-                  ? () -> own.complete(value)
-                  : () -> own.completeExceptionally(explain(what, timeout, failure));
-          try {
-            executor.execute(end);
-          } catch (RejectedExecutionException full) {
-            // Complete inline, so that a burst of replies does not cause timeouts.
-            end.run();
-          }
-        });
+    stage.whenComplete((value, failure) -> {
+      Runnable end =
+          failure == null
+              ? () -> own.complete(value)
+              : () -> own.completeExceptionally(explain(what, timeout, failure));
+      try {
+        executor.execute(end);
+      } catch (RejectedExecutionException full) {
+        // Complete inline, so that a burst of replies does not cause timeouts.
+        end.run();
+      }
+    });
     return own.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
         .exceptionallyCompose(e -> CompletableFuture.failedFuture(explain(what, timeout, e)));
   }
@@ -43,18 +42,15 @@ final class FutureAdapters {
     Context caller = Vertx.currentContext();
     Promise<T> promise = Promise.promise();
     var unused =
-        source.whenComplete(
-            (value, failure) -> {
-              Runnable end =
-                  failure == null
-                      ? () -> promise.complete(value)
-                      : () -> promise.fail(unwrap(failure));
-              if (caller == null) {
-                end.run();
-              } else {
-                caller.runOnContext(v -> end.run());
-              }
-            });
+        source.whenComplete((value, failure) -> {
+          Runnable end =
+              failure == null ? () -> promise.complete(value) : () -> promise.fail(unwrap(failure));
+          if (caller == null) {
+            end.run();
+          } else {
+            caller.runOnContext(v -> end.run());
+          }
+        });
     return promise.future();
   }
 

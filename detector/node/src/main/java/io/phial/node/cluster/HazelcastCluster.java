@@ -219,10 +219,8 @@ public final class HazelcastCluster implements ViewStore {
         joined -> {
           Map<String, byte[]> sealed = new HashMap<>();
           long version = joined.clusterMillis();
-          bySlot.forEach(
-              (slot, bytes) ->
-                  sealed.put(
-                      slot.toString(), seal.pack(TIMINGS_MAP, slot.toString(), version, bytes)));
+          bySlot.forEach((slot, bytes) ->
+              sealed.put(slot.toString(), seal.pack(TIMINGS_MAP, slot.toString(), version, bytes)));
           return joined.timings().setAllAsync(sealed);
         },
         written -> null);
@@ -239,10 +237,9 @@ public final class HazelcastCluster implements ViewStore {
           joined
               .timings()
               .getAll(keys)
-              .forEach(
-                  (key, value) ->
-                      seal.open(TIMINGS_MAP, key, value)
-                          .ifPresent(it -> found.put(Integer.valueOf(key), it)));
+              .forEach((key, value) ->
+                  seal.open(TIMINGS_MAP, key, value)
+                      .ifPresent(it -> found.put(Integer.valueOf(key), it)));
           return CompletableFuture.completedFuture(found);
         },
         found -> found);

@@ -71,11 +71,10 @@ final class HazelcastInvoker {
     }
     CompletableFuture<T> ended =
         FutureAdapters.within(what, options.operationTimeout(), stage, worker)
-            .thenApply(
-                value -> {
-                  answered();
-                  return result.apply(value);
-                });
+            .thenApply(value -> {
+              answered();
+              return result.apply(value);
+            });
     var unused = ended.whenComplete((value, failure) -> meters.operation(what, failure == null));
     return FutureAdapters.toCaller(ended);
   }

@@ -65,11 +65,10 @@ final class HazelcastNodeBus implements NodeBus {
     }
     return FutureAdapters.toCaller(
         FutureAdapters.within(what, timeout, answer, worker)
-            .whenComplete(
-                (value, failure) -> {
-                  underWay.decrementAndGet();
-                  meters.operation("request", failure == null);
-                }));
+            .whenComplete((value, failure) -> {
+              underWay.decrementAndGet();
+              meters.operation("request", failure == null);
+            }));
   }
 
   private CompletableFuture<Buffer> ask(

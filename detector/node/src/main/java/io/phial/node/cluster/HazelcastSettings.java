@@ -66,10 +66,9 @@ final class HazelcastSettings {
         .getAdvancedNetworkConfig()
         .getEndpointConfigs()
         .values()
-        .forEach(
-            port ->
-                port.setSocketInterceptorConfig(
-                    new SocketInterceptorConfig().setEnabled(seal.authenticator() != null)));
+        .forEach(port ->
+            port.setSocketInterceptorConfig(
+                new SocketInterceptorConfig().setEnabled(seal.authenticator() != null)));
     serialization(config);
     maps(config, hints);
     properties(config, options);

@@ -32,11 +32,10 @@ final class ViewChangeNotifier
   /** Schedules all listeners on the node's context. Thread-safe. */
   void hint() {
     if (underWay.compareAndSet(false, true)) {
-      handlers.run(
-          () -> {
-            underWay.set(false);
-            hints.forEach(Runnable::run);
-          });
+      handlers.run(() -> {
+        underWay.set(false);
+        hints.forEach(Runnable::run);
+      });
     }
   }
 

@@ -24,12 +24,11 @@ final class ViewEpochPoller {
             "probe",
             asked -> asked.view().submitToKey(HazelcastSettings.VIEW_KEY, new ViewEpochReader()),
             answer -> answer)
-        .onComplete(
-            done -> {
-              // After a failure, the caller reads the whole view.
-              epoch = done.succeeded() ? done.result() : ViewStore.EPOCH_UNKNOWN;
-              probing.set(false);
-            });
+        .onComplete(done -> {
+          // After a failure, the caller reads the whole view.
+          epoch = done.succeeded() ? done.result() : ViewStore.EPOCH_UNKNOWN;
+          probing.set(false);
+        });
   }
 
   /** As {@link ViewStore#viewEpoch}. */

@@ -82,9 +82,8 @@ public record AuthSettings(
     }
     String exposed =
         Stream.of(Settings.NODE_BIND, Settings.NODE_ADVERTISE)
-            .filter(
-                address ->
-                    !rules.of(address).isEmpty() && !ValueTypes.isLoopback(rules.of(address)))
+            .filter(address ->
+                !rules.of(address).isEmpty() && !ValueTypes.isLoopback(rules.of(address)))
             .map(address -> address.name() + " is " + rules.of(address))
             .findFirst()
             .orElse("");

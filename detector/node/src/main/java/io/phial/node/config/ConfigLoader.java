@@ -150,10 +150,8 @@ public final class ConfigLoader {
         .map(ProfileSettings::profileOf)
         .filter(name -> ProfileSettings.isCustom(name) && !profiles.contains(name))
         .distinct()
-        .map(
-            name ->
-                "profiles.custom must list %s because profiles.%s is configured"
-                    .formatted(name, name))
+        .map(name ->
+            "profiles.custom must list %s because profiles.%s is configured".formatted(name, name))
         .forEach(problems::add);
   }
 

@@ -160,16 +160,15 @@ public record Expectation(
             && Collections.disjoint(change.keySet(), ProbeTarget.OPTIONS);
     if (change.getOrDefault("min", "0").equals("0")) {
       options()
-          .forEach(
-              (name, value) -> {
-                boolean stays =
-                    (name.equals("url") || name.equals(ProbeSecrets.OPTION))
-                        ? !change.containsKey("cron")
-                        : name.equals("post-only") && !change.containsKey("url");
-                if (!name.equals("min") && (isUntouched || stays)) {
-                  all.put(name, value);
-                }
-              });
+          .forEach((name, value) -> {
+            boolean stays =
+                (name.equals("url") || name.equals(ProbeSecrets.OPTION))
+                    ? !change.containsKey("cron")
+                    : name.equals("post-only") && !change.containsKey("url");
+            if (!name.equals("min") && (isUntouched || stays)) {
+              all.put(name, value);
+            }
+          });
     }
     if (probe != null && change.containsKey("url") && !probe.hasOriginOf(change.get("url"))) {
       all.remove(ProbeSecrets.OPTION);
@@ -207,20 +206,19 @@ public record Expectation(
   /** Returns whether both are the same but for what a controller has seen of the workload. */
   public boolean differsOnlyInObservations(Expectation other) {
     List<Map<String, String>> both = List.of(options(), other.options());
-    both.forEach(
-        it ->
-            it.keySet()
-                .removeAll(
-                    Set.of(
-                        "live",
-                        "fault",
-                        "failing",
-                        "critical",
-                        "machine",
-                        "ready",
-                        "unready",
-                        "replace-within",
-                        "cursor")));
+    both.forEach(it ->
+        it.keySet()
+            .removeAll(
+                Set.of(
+                    "live",
+                    "fault",
+                    "failing",
+                    "critical",
+                    "machine",
+                    "ready",
+                    "unready",
+                    "replace-within",
+                    "cursor")));
     return management != null && both.get(0).equals(both.get(1));
   }
 

@@ -65,10 +65,9 @@ public final class SettingsSource {
   public List<String> awaitingRestart() {
     Map<String, EffectiveSetting> now = byName(latest);
     return first.settings().stream()
-        .filter(
-            one ->
-                !RELOADED.contains(one.name())
-                    && !now.getOrDefault(one.name(), one).value().equals(one.value()))
+        .filter(one ->
+            !RELOADED.contains(one.name())
+                && !now.getOrDefault(one.name(), one).value().equals(one.value()))
         .map(EffectiveSetting::name)
         .toList();
   }

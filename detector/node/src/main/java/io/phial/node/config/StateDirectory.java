@@ -41,10 +41,9 @@ final class StateDirectory {
       return others
           .filter(StateDirectory::hasData)
           .sorted()
-          .map(
-              other ->
-                  "this node starts without data, but %s has some; if the host's name has changed, start with --id %s"
-                      .formatted(other, other.getFileName()))
+          .map(other ->
+              "this node starts without data, but %s has some; if the host's name has changed, start with --id %s"
+                  .formatted(other, other.getFileName()))
           .toList();
     } catch (IOException | UncheckedIOException e) {
       return List.of(); // Usually no node has run here yet.

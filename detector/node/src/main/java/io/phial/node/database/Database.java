@@ -69,21 +69,19 @@ public final class Database {
    * or if another version has written it. A damaged one is kept aside and shown as a problem.
    */
   public Future<Void> open() {
-    return run(
-        () -> {
-          try {
-            file =
-                directory == null
-                    ? DatabaseFile.inMemory()
-                    : DatabaseFile.open(directory, cause -> onLoss(cause, 0));
-          } catch (IOException | SQLException e) {
-            throw new StartException(
-                "node.data-dir must be a directory that this user can create and write, or none: "
-                    + e,
-                e);
-          }
-          return null;
-        });
+    return run(() -> {
+      try {
+        file =
+            directory == null
+                ? DatabaseFile.inMemory()
+                : DatabaseFile.open(directory, cause -> onLoss(cause, 0));
+      } catch (IOException | SQLException e) {
+        throw new StartException(
+            "node.data-dir must be a directory that this user can create and write, or none: " + e,
+            e);
+      }
+      return null;
+    });
   }
 
   /** Runs a query, or returns the given value if nothing has ever been written. */
@@ -96,17 +94,16 @@ public final class Database {
    * until the next write of the same subject succeeds.
    */
   Future<Void> write(String subject, Work<?> changes) {
-    return run(
-        () -> {
-          try {
-            opened().write(changes);
-          } catch (SQLException | RuntimeException e) {
-            onFailure(subject, e);
-            throw e;
-          }
-          problems.remove(subject);
-          return null;
-        });
+    return run(() -> {
+      try {
+        opened().write(changes);
+      } catch (SQLException | RuntimeException e) {
+        onFailure(subject, e);
+        throw e;
+      }
+      problems.remove(subject);
+      return null;
+    });
   }
 
   private DatabaseFile opened() throws SQLException {
@@ -176,13 +173,14 @@ public final class Database {
 
   /** Closes the database after the waiting work, so that another node can open it. Never fails. */
   public Future<?> close() {
-    return run(() -> {
-          if (file != null) {
-            file.connection().close();
-            file = null;
-          }
-          return true;
-        })
+    return run(
+            () -> {
+              if (file != null) {
+                file.connection().close();
+                file = null;
+              }
+              return true;
+            })
         .timeout(CLOSE_SECONDS_MAX, TimeUnit.SECONDS)
         .otherwiseEmpty();
   }

@@ -325,20 +325,19 @@ final class DatabaseFile {
     try (Connection old = connect(damaged)) {
       // Otherwise SQLite reads nothing of a file that is too short.
       execute(old, "PRAGMA writable_schema = ON");
-      write(
-          fresh -> {
-            boolean lacksStates = false;
-            for (String table : TABLES) {
-              String key = Map.of("clients", "id", "services", "slot").getOrDefault(table, "rowid");
-              String query = "SELECT * FROM %s ORDER BY %s".formatted(table, key);
-              if (!copy(old, query, table)) {
-                copy(old, query + " DESC", table);
-                lacksStates |= table.equals("services");
-              }
-            }
-            migrateClients();
-            return rebuildRanges(lacksStates);
-          });
+      write(fresh -> {
+        boolean lacksStates = false;
+        for (String table : TABLES) {
+          String key = Map.of("clients", "id", "services", "slot").getOrDefault(table, "rowid");
+          String query = "SELECT * FROM %s ORDER BY %s".formatted(table, key);
+          if (!copy(old, query, table)) {
+            copy(old, query + " DESC", table);
+            lacksStates |= table.equals("services");
+          }
+        }
+        migrateClients();
+        return rebuildRanges(lacksStates);
+      });
       return true;
     } catch (SQLException e) {
       LOG.warn("cannot copy from {}: {}", damaged, e.getMessage());

@@ -73,17 +73,14 @@ public final class SqliteDisk implements Disk, ServiceTimingStore {
   public Future<Boolean> prune(HistoryPruner pruner, long runningMillis) {
     return database
         .read(connection -> pruner.plan(connection, runningMillis), null)
-        .compose(
-            cut -> {
-              if (cut == null) {
-                return database.read(connection -> pruner.shrink(connection, runningMillis), false);
-              }
-              return HistoryPruner.GO_ON.equals(cut)
-                  ? Future.succeededFuture(true)
-                  : database
-                      .write("history", connection -> keptSince = cut.run(connection))
-                      .map(true);
-            });
+        .compose(cut -> {
+          if (cut == null) {
+            return database.read(connection -> pruner.shrink(connection, runningMillis), false);
+          }
+          return HistoryPruner.GO_ON.equals(cut)
+              ? Future.succeededFuture(true)
+              : database.write("history", connection -> keptSince = cut.run(connection)).map(true);
+        });
   }
 
   /**
@@ -113,11 +110,10 @@ public final class SqliteDisk implements Disk, ServiceTimingStore {
         sql -> sql.update(expiry) + sql.update("DELETE FROM facts WHERE state = 'removed'");
     return database
         .read(PreparedStatements.of(sql -> HistoryPruner.number(sql, FACT_BYTES) > bytesMax), false)
-        .compose(
-            isTooMuch ->
-                isTooMuch
-                    ? database.write("facts and history", PreparedStatements.of(drop))
-                    : Future.succeededFuture())
+        .compose(isTooMuch ->
+            isTooMuch
+                ? database.write("facts and history", PreparedStatements.of(drop))
+                : Future.succeededFuture())
         .otherwiseEmpty();
   }
 
@@ -324,9 +320,8 @@ public final class SqliteDisk implements Disk, ServiceTimingStore {
     String wanted = Arrays.toString(slots.stream().toArray());
     return database
         .read(
-            PreparedStatements.of(
-                sql ->
-                    sql.list(at -> found.put(at.getInt(1), at.getBytes(2)) == null, query, wanted)),
+            PreparedStatements.of(sql ->
+                sql.list(at -> found.put(at.getInt(1), at.getBytes(2)) == null, query, wanted)),
             List.of())
         .map(found);
   }

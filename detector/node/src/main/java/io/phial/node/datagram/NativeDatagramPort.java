@@ -105,18 +105,17 @@ final class NativeDatagramPort implements DatagramPort {
     Promise<DatagramPort> opened = Promise.promise();
     try {
       loop.register(new Handle())
-          .addListener(
-              registered -> {
-                try {
-                  registration = (IoRegistration) registered.get();
-                  registration.submit(EpollIoOps.EPOLLIN);
-                } catch (ExecutionException | RuntimeException e) {
-                  end();
-                  opened.fail(e);
-                  return;
-                }
-                opened.complete(this);
-              });
+          .addListener(registered -> {
+            try {
+              registration = (IoRegistration) registered.get();
+              registration.submit(EpollIoOps.EPOLLIN);
+            } catch (ExecutionException | RuntimeException e) {
+              end();
+              opened.fail(e);
+              return;
+            }
+            opened.complete(this);
+          });
     } catch (RejectedExecutionException e) {
       close(socket);
       opened.fail(e);
@@ -283,11 +282,10 @@ final class NativeDatagramPort implements DatagramPort {
   public Future<Void> close() {
     Promise<Void> closed = Promise.promise();
     try {
-      loop.execute(
-          () -> {
-            end();
-            closed.complete();
-          });
+      loop.execute(() -> {
+        end();
+        closed.complete();
+      });
     } catch (RejectedExecutionException e) {
       // The event loop has ended, and closed all of its handles.
       closed.complete();

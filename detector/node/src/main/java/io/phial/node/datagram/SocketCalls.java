@@ -36,7 +36,8 @@ final class SocketCalls {
   /** False on unsupported systems, and if the JVM or a sandbox forbids the calls. */
   static final boolean AVAILABLE = load();
 
-  private final MemorySegment callState = Arena.ofAuto().allocate(Linker.Option.captureStateLayout());
+  private final MemorySegment callState =
+      Arena.ofAuto().allocate(Linker.Option.captureStateLayout());
 
   /** A class of its own, so that {@link #load} can catch a failure to link. */
   private static final class Libc {

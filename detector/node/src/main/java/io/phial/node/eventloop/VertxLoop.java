@@ -35,14 +35,13 @@ public record VertxLoop(Context context) implements Loop {
   @Override
   public void later(long millis, Runnable task) {
     try {
-      context.runOnContext(
-          onLoop -> {
-            if (millis == 0) {
-              task.run();
-            } else {
-              context.owner().setTimer(millis, timer -> task.run());
-            }
-          });
+      context.runOnContext(onLoop -> {
+        if (millis == 0) {
+          task.run();
+        } else {
+          context.owner().setTimer(millis, timer -> task.run());
+        }
+      });
     } catch (RejectedExecutionException stopped) {
       // The node has stopped.
     }

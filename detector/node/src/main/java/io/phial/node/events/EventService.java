@@ -133,15 +133,13 @@ public final class EventService {
         .within(READ_MILLIS_MAX, read)
         .onFailure(cause -> journal.onPastUnread())
         .otherwise(List.of())
-        .onSuccess(
-            rows -> {
-              List<Row> past =
-                  rows.stream().filter(row -> replicatedStore.millisBeforeStart(row) > 0).toList();
-              long nowClock = replicatedStore.clock();
-              journal.load(
-                  stamped(past), past.isEmpty() ? Math.min(nowClock, startClock) : nowClock);
-              journal.onComplete(replicatedStore.hasMajority() ? completeClock : 0);
-            });
+        .onSuccess(rows -> {
+          List<Row> past =
+              rows.stream().filter(row -> replicatedStore.millisBeforeStart(row) > 0).toList();
+          long nowClock = replicatedStore.clock();
+          journal.load(stamped(past), past.isEmpty() ? Math.min(nowClock, startClock) : nowClock);
+          journal.onComplete(replicatedStore.hasMajority() ? completeClock : 0);
+        });
   }
 
   private void onRows(List<Row> rows) {

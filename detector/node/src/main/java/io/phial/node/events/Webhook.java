@@ -143,24 +143,22 @@ public final class Webhook {
     int asked = turn;
     replicatedStore
         .refresh()
-        .onComplete(
-            read -> {
-              if (turn != asked) {
-                return;
-              }
-              // Without a position, the receiver may be new, or all disks were lost.
-              Row fact = replicatedStore.present(KIND, markName);
-              String last =
-                  fact == null ? null : RowJsonParser.read(fact, it -> it.getString("after"));
-              EventJournal.Start start = journal.after(last == null ? "" : last);
-              position = start.position();
-              missedBefore = start.missed();
-              deadAfter = null;
-              listNanos = nowNanos;
-              failures = 0;
-              notBeforeNanos = nowNanos;
-              stage = Stage.READY;
-            });
+        .onComplete(read -> {
+          if (turn != asked) {
+            return;
+          }
+          // Without a position, the receiver may be new, or all disks were lost.
+          Row fact = replicatedStore.present(KIND, markName);
+          String last = fact == null ? null : RowJsonParser.read(fact, it -> it.getString("after"));
+          EventJournal.Start start = journal.after(last == null ? "" : last);
+          position = start.position();
+          missedBefore = start.missed();
+          deadAfter = null;
+          listNanos = nowNanos;
+          failures = 0;
+          notBeforeNanos = nowNanos;
+          stage = Stage.READY;
+        });
   }
 
   private void sendNext(long nowNanos) {
@@ -177,13 +175,12 @@ public final class Webhook {
       int asked = turn;
       deadClients
           .apply(deadAfter)
-          .onComplete(
-              found -> {
-                if (turn == asked) {
-                  stage = Stage.READY;
-                  onListed(found, place);
-                }
-              });
+          .onComplete(found -> {
+            if (turn == asked) {
+              stage = Stage.READY;
+              onListed(found, place);
+            }
+          });
     }
   }
 
@@ -215,19 +212,18 @@ public final class Webhook {
     long lost = lost(page);
     Buffer body = Buffer.buffer(body(page, lost));
     post(body)
-        .onSuccess(
-            answer -> {
-              if (turn != sent) {
-                return;
-              }
-              stage = Stage.READY;
-              if (answer.isOk()) {
-                deadAfter = lost == 0 ? deadAfterThen : "";
-                onDelivered(page, lost);
-              } else {
-                onFailure(answer);
-              }
-            });
+        .onSuccess(answer -> {
+          if (turn != sent) {
+            return;
+          }
+          stage = Stage.READY;
+          if (answer.isOk()) {
+            deadAfter = lost == 0 ? deadAfterThen : "";
+            onDelivered(page, lost);
+          } else {
+            onFailure(answer);
+          }
+        });
   }
 
   private long lost(EventJournal.Page page) {

@@ -44,17 +44,16 @@ public record Webhooks(
                 .map(found -> found.statuses().stream().map(this::stillDead).toList());
     List<Webhook> hooks =
         settings.urls().stream()
-            .map(
-                url ->
-                    new Webhook(
-                        vertx,
-                        url,
-                        settings,
-                        events.journal(),
-                        replicatedStore,
-                        deadClients,
-                        random,
-                        meters))
+            .map(url ->
+                new Webhook(
+                    vertx,
+                    url,
+                    settings,
+                    events.journal(),
+                    replicatedStore,
+                    deadClients,
+                    random,
+                    meters))
             .toList();
     vertx.setPeriodic(
         STEP_MILLIS,

@@ -103,12 +103,11 @@ public final class PeerPortCheck {
     Stream<Port> ofStore =
         node.announcement().metadata().entrySet().stream()
             .filter(said -> said.getKey().endsWith("port"))
-            .map(
-                said ->
-                    new Port(
-                        node.id(),
-                        said.getKey(),
-                        new Endpoint(host, Integer.parseInt(said.getValue()))));
+            .map(said ->
+                new Port(
+                    node.id(),
+                    said.getKey(),
+                    new Endpoint(host, Integer.parseInt(said.getValue()))));
     return Stream.concat(Stream.of(new Port(node.id(), "gossip.port", node.gossip())), ofStore);
   }
 

@@ -103,12 +103,11 @@ public final class ConnectionGuard {
   }
 
   private static void closeAll(Map<Channel, String> credentials, String revoked) {
-    credentials.forEach(
-        (channel, id) -> {
-          if (id.equals(revoked)) {
-            var unused = channel.close();
-          }
-        });
+    credentials.forEach((channel, id) -> {
+      if (id.equals(revoked)) {
+        var unused = channel.close();
+      }
+    });
   }
 
   /** True if this node checks nothing. */
@@ -162,15 +161,14 @@ public final class ConnectionGuard {
     authenticator
         .authenticate(
             token, tlsSession(channel), addressOf(channel).getHostAddress(), channel::isOpen)
-        .onComplete(
-            done ->
-                loop.emit(
-                    done,
-                    result -> {
-                      if (channel.isOpen()) {
-                        onChecked(caller, result, then);
-                      }
-                    }));
+        .onComplete(done ->
+            loop.emit(
+                done,
+                result -> {
+                  if (channel.isOpen()) {
+                    onChecked(caller, result, then);
+                  }
+                }));
   }
 
   private static void onChecked(

@@ -149,9 +149,8 @@ public abstract class ConnectionIngress<
             : StartException.naming(protocol + ".port", wanted, openPlain(wanted));
     return tlsWanted == ClientProtocolSettings.OFF
         ? opened
-        : opened.compose(
-            done ->
-                StartException.naming(protocol + ".tls-port", tlsWanted, openSecure(tlsWanted)));
+        : opened.compose(done ->
+            StartException.naming(protocol + ".tls-port", tlsWanted, openSecure(tlsWanted)));
   }
 
   private void onAccepted(Channel channel) {
@@ -226,14 +225,13 @@ public abstract class ConnectionIngress<
     server.exceptionHandler(failure -> counters.malformed.increment());
     return server
         .listen()
-        .map(
-            listening -> {
-              tlsPort = listening.actualPort();
-              guard.limitPort(tlsPort, true);
-              OpenFileBudget.of(vertx).addClientPort(tlsPort, counters.connectionsRefused);
-              sockets.follow(listening::updateSSLOptions);
-              return null;
-            });
+        .map(listening -> {
+          tlsPort = listening.actualPort();
+          guard.limitPort(tlsPort, true);
+          OpenFileBudget.of(vertx).addClientPort(tlsPort, counters.connectionsRefused);
+          sockets.follow(listening::updateSSLOptions);
+          return null;
+        });
   }
 
   /** Returns the plain port, or 0 if it is not bound. Thread-safe. */

@@ -42,12 +42,11 @@ public abstract class CredentialsReader extends ChannelInboundHandlerAdapter {
     String token = isChecking ? null : token(held);
     if (token != null) {
       isChecking = true;
-      loop.dispatch(
-          () ->
-              guard.authenticate(
-                  context.channel(),
-                  token.isEmpty() ? null : token,
-                  result -> onChecked(context, result)));
+      loop.dispatch(() ->
+          guard.authenticate(
+              context.channel(),
+              token.isEmpty() ? null : token,
+              result -> onChecked(context, result)));
     }
   }
 

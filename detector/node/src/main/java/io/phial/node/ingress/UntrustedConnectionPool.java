@@ -221,10 +221,9 @@ final class UntrustedConnectionPool {
       return false;
     }
     return waiting.keySet().stream()
-        .anyMatch(
-            source ->
-                provedNanos.containsKey(source)
-                    || credits.apply(source).left(nowNanos) > CREDIT_NANOS / 2);
+        .anyMatch(source ->
+            provedNanos.containsKey(source)
+                || credits.apply(source).left(nowNanos) > CREDIT_NANOS / 2);
   }
 
   private @Nullable UntrustedConnection next(long nowNanos) {

@@ -83,10 +83,9 @@ final class CertificateGenerator {
     var in = new ByteArrayInputStream(pem.getBytes(UTF_8));
     return CertificateFactory.getInstance("X.509").generateCertificates(in).stream()
         .map(X509Certificate.class::cast)
-        .anyMatch(
-            one ->
-                one.getBasicConstraints() >= 0
-                    || one.getIssuerX500Principal().equals(one.getSubjectX500Principal()));
+        .anyMatch(one ->
+            one.getBasicConstraints() >= 0
+                || one.getIssuerX500Principal().equals(one.getSubjectX500Principal()));
   }
 
   private static boolean isIp(String host) {

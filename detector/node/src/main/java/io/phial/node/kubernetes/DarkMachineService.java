@@ -212,10 +212,9 @@ public final class DarkMachineService implements HealthSurveyCollector.Machines 
     return page.next() < end
         || page.changes().stream()
             .filter(change -> change.id().startsWith(MACHINES))
-            .anyMatch(
-                change ->
-                    change.verdict().equals(Verdict.DEAD.name())
-                        || controller.isSettled(change.id().substring(MACHINES.length())));
+            .anyMatch(change ->
+                change.verdict().equals(Verdict.DEAD.name())
+                    || controller.isSettled(change.id().substring(MACHINES.length())));
   }
 
   /** Leaves out machines that are down, or that may still be pulling the agent's image. */

@@ -112,10 +112,8 @@ public final class EjectionService {
     String prefix = EjectionLimiter.groupOf(request.id);
     Set<String> alive =
         list.clients().stream()
-            .filter(
-                row ->
-                    row.kind().equals("service")
-                        && EjectionLimiter.groupOf(row.id()).equals(prefix))
+            .filter(row ->
+                row.kind().equals("service") && EjectionLimiter.groupOf(row.id()).equals(prefix))
             .filter(row -> !row.health().equals(Health.UNCERTAIN.name()))
             .map(ClientJson::id)
             .collect(Collectors.toSet());

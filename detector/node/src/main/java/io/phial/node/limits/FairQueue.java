@@ -145,11 +145,10 @@ public final class FairQueue {
 
   private <T> void begin(Entry<T> entry) {
     Future.succeededFuture()
-        .compose(
-            turn ->
-                entry.isAwaited.getAsBoolean()
-                    ? entry.work.get()
-                    : Future.<T>failedFuture(new FullException(refusal)))
+        .compose(turn ->
+            entry.isAwaited.getAsBoolean()
+                ? entry.work.get()
+                : Future.<T>failedFuture(new FullException(refusal)))
         .andThen(done -> release(entry.holder))
         .onComplete(entry.result);
   }

@@ -83,11 +83,10 @@ final class CachingResolver {
     return name.lookup
         .copy()
         .completeOnTimeout(known, waitMillis, TimeUnit.MILLISECONDS)
-        .thenCompose(
-            found ->
-                found.isEmpty()
-                    ? CompletableFuture.failedFuture(new NoAnswerException())
-                    : CompletableFuture.completedFuture(found));
+        .thenCompose(found ->
+            found.isEmpty()
+                ? CompletableFuture.failedFuture(new NoAnswerException())
+                : CompletableFuture.completedFuture(found));
   }
 
   private void lookUp(String host, Name name, CompletableFuture<List<InetAddress>> lookup) {

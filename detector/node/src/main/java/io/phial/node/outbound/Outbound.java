@@ -171,12 +171,11 @@ public final class Outbound implements Shareable {
       List<InetAddress> addresses, Function<InetAddress, Future<T>> attempt) {
     return attempt
         .apply(addresses.get(0))
-        .recover(
-            failure ->
-                addresses.size() > 1 && failure instanceof SocketException
-                    ? firstOf(addresses.subList(1, addresses.size()), attempt)
-                        .recover(later -> Future.failedFuture(failure))
-                    : Future.failedFuture(failure));
+        .recover(failure ->
+            addresses.size() > 1 && failure instanceof SocketException
+                ? firstOf(addresses.subList(1, addresses.size()), attempt)
+                    .recover(later -> Future.failedFuture(failure))
+                : Future.failedFuture(failure));
   }
 
   /** Says in a few words why a call has failed. It names no host, because that may be a secret. */

@@ -93,21 +93,20 @@ public final class OutboundHttp {
             ? connect(url, request, timeoutMillis)
             : connectThrough(proxy, url, request, timeoutMillis);
     return connected
-        .compose(
-            connection -> {
-              // The exchange reports failures. Without a handler, Vert.x would log them too.
-              connection.exceptionHandler(reported -> {});
-              long leftNanos = endNanos - System.nanoTime();
-              // The caller has been told of the failure, and may have sent the request again.
-              Future<T> answer =
-                  leftNanos <= 0
-                      ? Future.failedFuture(new TimeoutException())
-                      : connection
-                          .request(request)
-                          .compose(exchange)
-                          .timeout(leftNanos, TimeUnit.NANOSECONDS);
-              return answer.andThen(done -> connection.close().otherwiseEmpty());
-            })
+        .compose(connection -> {
+          // The exchange reports failures. Without a handler, Vert.x would log them too.
+          connection.exceptionHandler(reported -> {});
+          long leftNanos = endNanos - System.nanoTime();
+          // The caller has been told of the failure, and may have sent the request again.
+          Future<T> answer =
+              leftNanos <= 0
+                  ? Future.failedFuture(new TimeoutException())
+                  : connection
+                      .request(request)
+                      .compose(exchange)
+                      .timeout(leftNanos, TimeUnit.NANOSECONDS);
+          return answer.andThen(done -> connection.close().otherwiseEmpty());
+        })
         .timeout(timeoutMillis, TimeUnit.MILLISECONDS);
   }
 

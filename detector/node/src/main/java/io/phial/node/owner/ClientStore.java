@@ -263,10 +263,8 @@ public final class ClientStore {
     if (durableReport != 0) {
       replicatedStore
           .awaitDurable(rows, ReplicatedStore.Quorum.TWO_OR_ONE)
-          .onComplete(
-              durable ->
-                  onOwnersThread.accept(
-                      owner -> owner.onSaved(durableReport, durable.succeeded())));
+          .onComplete(durable ->
+              onOwnersThread.accept(owner -> owner.onSaved(durableReport, durable.succeeded())));
     }
   }
 
@@ -316,11 +314,10 @@ public final class ClientStore {
 
   /** Implements {@link Takeover.Actions#read}, for a takeover, a restart and a healed partition. */
   public void read(long load, BitSet slots, boolean isFirst) {
-    loop.call(
-            () ->
-                isFirst
-                    ? readFirst(load, slots)
-                    : readPages(load, slots.stream().toArray(), List.of(), true))
+    loop.call(() ->
+            isFirst
+                ? readFirst(load, slots)
+                : readPages(load, slots.stream().toArray(), List.of(), true))
         .onFailure(cause -> LOG.warn("takeover is waiting for a disk: {}", cause.toString()))
         .onComplete(done -> takeover.run((it, now) -> it.onReadEnded(load, now)));
   }
@@ -329,14 +326,13 @@ public final class ClientStore {
     var timings = List.of(disk.read(slots), shared.read(slots));
     return replicatedStore
         .refresh()
-        .compose(
-            answered -> {
-              // Only with the clocks of the other nodes is the age of an earlier restart known.
-              Stream.ofNullable(replicatedStore.present(RESTART, "")).forEach(this::onRestart);
-              takeover.run((it, now) -> it.onJobs(load, jobs::idsIn));
-              return readPages(
-                  load, slots.stream().toArray(), timings, replicatedStore.areEnough(answered));
-            })
+        .compose(answered -> {
+          // Only with the clocks of the other nodes is the age of an earlier restart known.
+          Stream.ofNullable(replicatedStore.present(RESTART, "")).forEach(this::onRestart);
+          takeover.run((it, now) -> it.onJobs(load, jobs::idsIn));
+          return readPages(
+              load, slots.stream().toArray(), timings, replicatedStore.areEnough(answered));
+        })
         .onSuccess(done -> LOG.info("takeover slots={}", slots.cardinality()));
   }
 
@@ -344,34 +340,32 @@ public final class ClientStore {
       long load, int[] slots, List<Future<Map<Integer, byte[]>>> timings, boolean hasCompared) {
     return replicatedStore
         .readStates(slots)
-        .compose(
-            page -> {
-              BitSet covered = new BitSet();
-              Arrays.stream(slots, 0, page.slots()).forEach(covered::set);
-              List<ServiceState> states = states(page.rows());
-              // The disk goes on reading while the view store looks for the timings.
-              Future<Void> rest =
-                  page.slots() == slots.length
-                      ? Future.succeededFuture()
-                      : readPages(
-                          load,
-                          Arrays.copyOfRange(slots, page.slots(), slots.length),
-                          timings,
-                          hasCompared);
-              return Future.all(states.isEmpty() ? List.of() : timings)
-                  .map(
-                      read -> {
-                        var services =
-                            new Takeover.Page(
-                                covered,
-                                states,
-                                merge(covered, read.list(), hasCompared),
-                                hasCompared && page.isComplete());
-                        takeover.run((it, now) -> it.onServices(load, services));
-                        return true;
-                      })
-                  .compose(listed -> rest);
-            });
+        .compose(page -> {
+          BitSet covered = new BitSet();
+          Arrays.stream(slots, 0, page.slots()).forEach(covered::set);
+          List<ServiceState> states = states(page.rows());
+          // The disk goes on reading while the view store looks for the timings.
+          Future<Void> rest =
+              page.slots() == slots.length
+                  ? Future.succeededFuture()
+                  : readPages(
+                      load,
+                      Arrays.copyOfRange(slots, page.slots(), slots.length),
+                      timings,
+                      hasCompared);
+          return Future.all(states.isEmpty() ? List.of() : timings)
+              .map(read -> {
+                var services =
+                    new Takeover.Page(
+                        covered,
+                        states,
+                        merge(covered, read.list(), hasCompared),
+                        hasCompared && page.isComplete());
+                takeover.run((it, now) -> it.onServices(load, services));
+                return true;
+              })
+              .compose(listed -> rest);
+        });
   }
 
   /**
@@ -451,12 +445,11 @@ public final class ClientStore {
       waiting.putAll(bySlot);
       if (!isPlanned) {
         written =
-            written.transform(
-                before -> {
-                  Map<Integer, byte[]> batch = new TreeMap<>(waiting);
-                  waiting.clear();
-                  return store.writeTimings(batch);
-                });
+            written.transform(before -> {
+              Map<Integer, byte[]> batch = new TreeMap<>(waiting);
+              waiting.clear();
+              return store.writeTimings(batch);
+            });
       }
     }
 

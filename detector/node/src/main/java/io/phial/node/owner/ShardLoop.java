@@ -197,11 +197,10 @@ public final class ShardLoop {
   public boolean offerInBatch(Task task) {
     EventExecutor caller = ThreadExecutorMap.currentExecutor();
     if (caller != null && !caller.isShuttingDown() && batching.compareAndSet(null, caller)) {
-      caller.execute(
-          () -> {
-            batching.set(null);
-            schedule();
-          });
+      caller.execute(() -> {
+        batching.set(null);
+        schedule();
+      });
     }
     // Other loops do not rely on the batching one, which might stall.
     return (caller != null && caller.equals(batching.get()) && inbox.offer(task)) || offer(task);

@@ -58,14 +58,13 @@ final class Dialer {
   /** Connects to a host. It checks the very addresses that it uses, so DNS cannot get past it. */
   Future<Channel> connect(Url url) {
     return lookUp(url)
-        .compose(
-            all -> {
-              List<InetAddress> allowed =
-                  all.stream().filter(one -> networks.refusal(one) == null).toList();
-              return allowed.isEmpty()
-                  ? ProbeFailure.failWithBadAnswer(firstRefusal(all))
-                  : new Race(allowed, url.usedPort()).start();
-            });
+        .compose(all -> {
+          List<InetAddress> allowed =
+              all.stream().filter(one -> networks.refusal(one) == null).toList();
+          return allowed.isEmpty()
+              ? ProbeFailure.failWithBadAnswer(firstRefusal(all))
+              : new Race(allowed, url.usedPort()).start();
+        });
   }
 
   private String firstRefusal(List<InetAddress> all) {
@@ -78,13 +77,12 @@ final class Dialer {
   /** Connects to a proxy, unless the URL that it is to call is forbidden. */
   Future<Channel> connectToProxy(Url proxy, Url url, long timeoutMillis) {
     return refusal(url, timeoutMillis / 3)
-        .compose(
-            refusal ->
-                !refusal.isEmpty()
-                    ? ProbeFailure.failWithBadAnswer(refusal)
-                    : lookUp(proxy)
-                        .compose(all -> new Race(all, proxy.usedPort()).start())
-                        .recover(Dialer::blameProxy));
+        .compose(refusal ->
+            !refusal.isEmpty()
+                ? ProbeFailure.failWithBadAnswer(refusal)
+                : lookUp(proxy)
+                    .compose(all -> new Race(all, proxy.usedPort()).start())
+                    .recover(Dialer::blameProxy));
   }
 
   /**
@@ -178,11 +176,10 @@ final class Dialer {
       loop.schedule(() -> attempt(index + 1), HEAD_START_MILLIS, TimeUnit.MILLISECONDS);
       InetAddress address = addresses.get(index);
       loop.register(channel)
-          .addListener(
-              registered ->
-                  channel
-                      .connect(new InetSocketAddress(address, port))
-                      .addListener(done -> onEnd(channel, address, done.cause())));
+          .addListener(registered ->
+              channel
+                  .connect(new InetSocketAddress(address, port))
+                  .addListener(done -> onEnd(channel, address, done.cause())));
     }
 
     private void onEnd(Channel channel, InetAddress address, @Nullable Throwable failure) {

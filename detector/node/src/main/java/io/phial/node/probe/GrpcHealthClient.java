@@ -45,11 +45,10 @@ final class GrpcHealthClient {
               }
             })
         .overHttp2(channel)
-        .compose(
-            answer ->
-                isServing(answer, body)
-                    ? Future.succeededFuture()
-                    : ProbeFailure.failWithBadAnswer("not SERVING"));
+        .compose(answer ->
+            isServing(answer, body)
+                ? Future.succeededFuture()
+                : ProbeFailure.failWithBadAnswer("not SERVING"));
   }
 
   private static boolean isServing(HttpResponse answer, Buffer body) {

@@ -83,14 +83,13 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
               }
             });
     var stream = new Http2StreamChannelBootstrap(channel).open();
-    stream.addListener(
-        opened -> {
-          if (opened.isSuccess()) {
-            send(stream.getNow(), new Http2StreamFrameToHttpObjectCodec(false, false));
-          } else {
-            answer.tryFail(opened.cause());
-          }
-        });
+    stream.addListener(opened -> {
+      if (opened.isSuccess()) {
+        send(stream.getNow(), new Http2StreamFrameToHttpObjectCodec(false, false));
+      } else {
+        answer.tryFail(opened.cause());
+      }
+    });
     return answer.future();
   }
 

@@ -96,9 +96,8 @@ final class HttpProbe {
         ? dialer.connect(server)
         : dialer
             .connectToProxy(proxy, server, target.timeout().toMillis())
-            .compose(
-                channel ->
-                    server.isTls() ? tunnel(channel, proxy) : Future.succeededFuture(channel));
+            .compose(channel ->
+                server.isTls() ? tunnel(channel, proxy) : Future.succeededFuture(channel));
   }
 
   private Future<Channel> tunnel(Channel channel, Url proxy) {
@@ -107,14 +106,13 @@ final class HttpProbe {
     authorize(request.headers().set("host", address), "proxy-authorization", proxy.authorization());
     return new HttpExchange(request, head -> false, body -> {})
         .overHttp1(channel)
-        .map(
-            answer -> {
-              if (answer.status().code() / 100 != 2) {
-                throw ProbeFailure.noAnswer("the proxy answered " + answer.status().code());
-              }
-              HttpExchange.removeFrom(channel);
-              return channel;
-            });
+        .map(answer -> {
+          if (answer.status().code() / 100 != 2) {
+            throw ProbeFailure.noAnswer("the proxy answered " + answer.status().code());
+          }
+          HttpExchange.removeFrom(channel);
+          return channel;
+        });
   }
 
   /** Proxies allow tunnels only to port 443. A plain request names its whole URL instead. */

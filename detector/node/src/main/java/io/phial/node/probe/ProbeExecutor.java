@@ -88,16 +88,14 @@ public final class ProbeExecutor {
         .onComplete(end::tryComplete, end::tryFail);
     return end.future()
         .map(ProbeResult.PASSED)
-        .otherwise(
-            failure -> {
-              ProbeResult failed = ProbeFailure.resultOf(failure);
-              return new ProbeResult(failed.outcome(), failed.cause() + visit.whereabouts());
-            })
-        .andThen(
-            done -> {
-              deadline.cancel(false);
-              dialer.close();
-            });
+        .otherwise(failure -> {
+          ProbeResult failed = ProbeFailure.resultOf(failure);
+          return new ProbeResult(failed.outcome(), failed.cause() + visit.whereabouts());
+        })
+        .andThen(done -> {
+          deadline.cancel(false);
+          dialer.close();
+        });
   }
 
   private static ProbeFailure timedOut(ProbeTarget target, Dialer dialer) {

@@ -153,22 +153,21 @@ public final class ProbeScheduler {
 
   /** Replaces the targets, and completes once it reports on no others. New ones start at once. */
   public Future<Void> follow(Map<String, ProbeTarget> targets) {
-    return loop.call(
-        () -> {
-          turns.values().removeIf(turn -> !turn.target.equals(targets.get(turn.id)));
-          jobs.retainAll(turns.keySet());
-          cutOffNodes.keySet().retainAll(turns.keySet());
-          long dueNanos = loop.nowNanos();
-          for (var target : new TreeMap<>(targets).entrySet()) {
-            if (!turns.containsKey(target.getKey())) {
-              Turn turn = new Turn(target.getKey(), target.getValue());
-              turns.put(turn.id, turn);
-              turn.sleepUntil(dueNanos);
-              dueNanos += START_GAP_NANOS;
-            }
-          }
-          return Future.succeededFuture();
-        });
+    return loop.call(() -> {
+      turns.values().removeIf(turn -> !turn.target.equals(targets.get(turn.id)));
+      jobs.retainAll(turns.keySet());
+      cutOffNodes.keySet().retainAll(turns.keySet());
+      long dueNanos = loop.nowNanos();
+      for (var target : new TreeMap<>(targets).entrySet()) {
+        if (!turns.containsKey(target.getKey())) {
+          Turn turn = new Turn(target.getKey(), target.getValue());
+          turns.put(turn.id, turn);
+          turn.sleepUntil(dueNanos);
+          dueNanos += START_GAP_NANOS;
+        }
+      }
+      return Future.succeededFuture();
+    });
   }
 
   /** Repeats the call of another node, if the tenant of the id has room for that now. */
@@ -216,12 +215,11 @@ public final class ProbeScheduler {
             Future.succeededFuture()
                 .compose(start -> port.call(ClientIds.tenant(id), target, ends::add)))
         .otherwise(defect -> new ProbeResult(Outcome.NOT_MADE, "internal error: " + defect))
-        .map(
-            result -> {
-              boolean hasStalled = stalls.end() > target.timeout().toNanos() / 4;
-              onCertificates(id, target, ends);
-              return hasStalled && result.outcome() == Outcome.NO_ANSWER ? STOOD_STILL : result;
-            });
+        .map(result -> {
+          boolean hasStalled = stalls.end() > target.timeout().toNanos() / 4;
+          onCertificates(id, target, ends);
+          return hasStalled && result.outcome() == Outcome.NO_ANSWER ? STOOD_STILL : result;
+        });
   }
 
   /** Adds up how long the loop stalls during one call, which needs several of its turns. */
@@ -322,11 +320,10 @@ public final class ProbeScheduler {
         (!selector.isUnanswered()
                 ? calls.run(tenant, this::probe)
                 : slowCalls.run(tenant, () -> calls.run(tenant + "/slow", this::probe)))
-            .onFailure(
-                full -> {
-                  isWaiting = false;
-                  onNoRoom();
-                });
+            .onFailure(full -> {
+              isWaiting = false;
+              onNoRoom();
+            });
       }
       if (alarms == alarm) {
         // Its call has not begun.
@@ -360,22 +357,20 @@ public final class ProbeScheduler {
       Future<ProbeResult> reference = Objects.requireNonNull(round.get(nodes.get(0)));
       Future<ProbeResult> weighed =
           reference
-              .compose(
-                  first -> {
-                    if (isAlone && !first.outcome().isAnswer()) {
-                      selector.witnesses(port.peers()).forEach(it -> round.put(it, callFrom(it)));
-                    }
-                    return Future.all(List.copyOf(round.values()));
-                  })
+              .compose(first -> {
+                if (isAlone && !first.outcome().isAnswer()) {
+                  selector.witnesses(port.peers()).forEach(it -> round.put(it, callFrom(it)));
+                }
+                return Future.all(List.copyOf(round.values()));
+              })
               .map(all -> weigh(round));
       reference
           .compose(first -> first.outcome().isAnswer() ? reference : weighed)
-          .onSuccess(
-              result -> {
-                report(result, beganNanos);
-                boolean isMade = result.outcome() != Outcome.NOT_MADE;
-                sleepUntil(isMade ? nextNanos : Nanos.earlier(nextNanos, beganNanos + RETRY_NANOS));
-              });
+          .onSuccess(result -> {
+            report(result, beganNanos);
+            boolean isMade = result.outcome() != Outcome.NOT_MADE;
+            sleepUntil(isMade ? nextNanos : Nanos.earlier(nextNanos, beganNanos + RETRY_NANOS));
+          });
       return round.getOrDefault(selfId, Future.succeededFuture(NO_REPLY));
     }
 

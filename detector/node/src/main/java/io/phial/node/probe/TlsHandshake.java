@@ -53,15 +53,14 @@ final class TlsHandshake extends ChannelInboundHandlerAdapter {
     var tls = new SslHandler(engine);
     tls.setHandshakeTimeoutMillis(0);
     tls.handshakeFuture()
-        .addListener(
-            end -> {
-              if (end.isSuccess()) {
-                channel.pipeline().remove(this);
-                done.tryComplete();
-              } else {
-                done.tryFail(end.cause());
-              }
-            });
+        .addListener(end -> {
+          if (end.isSuccess()) {
+            channel.pipeline().remove(this);
+            done.tryComplete();
+          } else {
+            done.tryFail(end.cause());
+          }
+        });
     channel.pipeline().addLast(tls, this);
     return done.future()
         .compose(secured -> check(engine))

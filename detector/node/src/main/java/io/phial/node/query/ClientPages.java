@@ -76,11 +76,10 @@ final class ClientPages implements GroupScan.Source {
       searches.add(new Search(shard, query, groupCounts));
     }
     return run(searches)
-        .map(
-            slots -> {
-              var answers = tallies.stream().map(GroupCounts::answer).toList();
-              return new NodeResult<>(GroupsResponse.sum(answers, false, wanted.limit()), slots);
-            });
+        .map(slots -> {
+          var answers = tallies.stream().map(GroupCounts::answer).toList();
+          return new NodeResult<>(GroupsResponse.sum(answers, false, wanted.limit()), slots);
+        });
   }
 
   @Override
@@ -105,18 +104,16 @@ final class ClientPages implements GroupScan.Source {
         clients.all().stream().map(shard -> new JsonBuilder(shard, query, ids)).toList();
     long total = searches.stream().mapToLong(search -> search.total).sum();
     return run(parts)
-        .map(
-            slots -> {
-              List<ClientJson> rows =
-                  parts.stream()
-                      .flatMap(part -> part.made.stream())
-                      .sorted(Comparator.comparing(ClientJson::id))
-                      .limit(query.limit())
-                      .toList();
-              return new NodeResult<>(
-                  new ClientsResponse(total, false, rows),
-                  Shards.steadySlots(slotsSearched, slots));
-            });
+        .map(slots -> {
+          List<ClientJson> rows =
+              parts.stream()
+                  .flatMap(part -> part.made.stream())
+                  .sorted(Comparator.comparing(ClientJson::id))
+                  .limit(query.limit())
+                  .toList();
+          return new NodeResult<>(
+              new ClientsResponse(total, false, rows), Shards.steadySlots(slotsSearched, slots));
+        });
   }
 
   private static int roomOf(ClientsQuery query) {

@@ -313,11 +313,10 @@ public final class ClusterQueries implements NodeQueries {
   @Override
   public Future<Optional<ClientJson>> client(String id, boolean local) {
     return (local ? localClient(id) : find(id))
-        .compose(
-            found ->
-                found.row() == null && !found.isWhole()
-                    ? Future.failedFuture(new UndecidedException(id))
-                    : Future.succeededFuture(Optional.ofNullable(found.row())));
+        .compose(found ->
+            found.row() == null && !found.isWhole()
+                ? Future.failedFuture(new UndecidedException(id))
+                : Future.succeededFuture(Optional.ofNullable(found.row())));
   }
 
   /**
@@ -333,11 +332,10 @@ public final class ClusterQueries implements NodeQueries {
   /** Looks up a client across the cluster. */
   Future<Found> find(String id) {
     return localClient(id)
-        .compose(
-            here ->
-                here.row() != null && !isOver(here.row())
-                    ? Future.succeededFuture(here)
-                    : askPeers(id, here).compose(this::confirmAbsence));
+        .compose(here ->
+            here.row() != null && !isOver(here.row())
+                ? Future.succeededFuture(here)
+                : askPeers(id, here).compose(this::confirmAbsence));
   }
 
   // No node knows a client whose slot is between two owners. An empty page shows such a gap.
@@ -387,13 +385,12 @@ public final class ClusterQueries implements NodeQueries {
   private Future<Found> localClient(String id) {
     return clients
         .ofId(id)
-        .ask(
-            (asked, now) -> {
-              int row = asked.shard().rowOf(id);
-              return row == Shard.NONE
-                  ? new Found(null, !asked.owner().isLoading())
-                  : new Found(pages.rowOf(asked, row, isPartial(asked, row), now), true);
-            });
+        .ask((asked, now) -> {
+          int row = asked.shard().rowOf(id);
+          return row == Shard.NONE
+              ? new Found(null, !asked.owner().isLoading())
+              : new Found(pages.rowOf(asked, row, isPartial(asked, row), now), true);
+        });
   }
 
   private boolean isPartial(ShardLoop shard, int row) {

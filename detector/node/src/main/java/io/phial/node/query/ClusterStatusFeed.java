@@ -57,11 +57,10 @@ public final class ClusterStatusFeed implements StatusFeed {
   private Future<Statuses> present(ClientsQuery query) {
     return queries
         .clients(query)
-        .map(
-            answer ->
-                new Statuses(
-                    answer.clients().stream().map(ClusterStatusFeed::status).toList(),
-                    !answer.partial()));
+        .map(answer ->
+            new Statuses(
+                answer.clients().stream().map(ClusterStatusFeed::status).toList(),
+                !answer.partial()));
   }
 
   private static Status status(ClientJson row) {

@@ -93,12 +93,11 @@ final class ClusterSummary {
     return Future.any(direct, relayed)
         .map(any -> direct.succeeded() ? direct.result() : relayed.result())
         .map(body -> Json.decode(body.getBytes(), NodeSummary.class))
-        .andThen(
-            reply -> {
-              if (reply.succeeded()) {
-                received.put(peer, new Received(reply.result(), nowNanos));
-              }
-            });
+        .andThen(reply -> {
+          if (reply.succeeded()) {
+            received.put(peer, new Received(reply.result(), nowNanos));
+          }
+        });
   }
 
   private Future<Buffer> relay(String target, List<String> peers) {

@@ -245,13 +245,12 @@ public final class ExpectationCounts {
     }
     return Future.all(slots)
         .map(done -> slots.stream().map(Future::result).reduce(Shards::steadySlots).orElse(0))
-        .map(
-            covered ->
-                new Counts(
-                    live,
-                    all.stream().map(Expectation::text).toList().hashCode(),
-                    table.settingsHash(),
-                    covered));
+        .map(covered ->
+            new Counts(
+                live,
+                all.stream().map(Expectation::text).toList().hashCode(),
+                table.settingsHash(),
+                covered));
   }
 
   private static int copy(

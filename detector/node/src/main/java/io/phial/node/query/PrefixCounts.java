@@ -50,35 +50,31 @@ final class PrefixCounts {
   /** Returns a summary with only the clients that the caller may read. */
   Future<SummaryResponse> narrow(Future<SummaryResponse> whole, Rights rights) {
     return ask(new Query("", rights.read(), Set.of(), false))
-        .compose(
-            parts -> {
-              Map<String, Map<Verdict, Long>> counts = new HashMap<>();
-              parts.forEach((node, part) -> counts.put(node, part.value().total().clients()));
-              boolean isPartial = queries.isPartial(parts.values(), NodeResult::slots);
-              return whole.map(answer -> answer.withOnly(counts, isPartial, rights::mayRead));
-            });
+        .compose(parts -> {
+          Map<String, Map<Verdict, Long>> counts = new HashMap<>();
+          parts.forEach((node, part) -> counts.put(node, part.value().total().clients()));
+          boolean isPartial = queries.isPartial(parts.values(), NodeResult::slots);
+          return whole.map(answer -> answer.withOnly(counts, isPartial, rights::mayRead));
+        });
   }
 
   /** Returns the worst groups of the whole cluster, at most {@code limit}. */
   Future<GroupsResponse> groups(Query query, int limit) {
     return ask(query)
-        .compose(
-            parts -> {
-              List<GroupsResponse> all = parts.values().stream().map(NodeResult::value).toList();
-              GroupsResponse sum =
-                  GroupsResponse.sum(
-                      all, queries.isPartial(parts.values(), NodeResult::slots), limit);
-              if (query.only() != null
-                  || all.stream().allMatch(part -> part.rest().hasNoClients())) {
-                return Future.succeededFuture(sum);
-              }
-              // One shard may have listed a group that another merged into its rest. A second scan
-              // for the chosen groups makes their counts exact.
-              Set<String> chosen = sum.groups().stream().map(Group::id).collect(Collectors.toSet());
-              Query again = new Query(query.prefix(), query.readable(), chosen, false);
-              return groups(again, limit)
-                  .map(exact -> GroupsResponse.sum(List.of(exact), sum.partial(), limit));
-            });
+        .compose(parts -> {
+          List<GroupsResponse> all = parts.values().stream().map(NodeResult::value).toList();
+          GroupsResponse sum =
+              GroupsResponse.sum(all, queries.isPartial(parts.values(), NodeResult::slots), limit);
+          if (query.only() != null || all.stream().allMatch(part -> part.rest().hasNoClients())) {
+            return Future.succeededFuture(sum);
+          }
+          // One shard may have listed a group that another merged into its rest. A second scan
+          // for the chosen groups makes their counts exact.
+          Set<String> chosen = sum.groups().stream().map(Group::id).collect(Collectors.toSet());
+          Query again = new Query(query.prefix(), query.readable(), chosen, false);
+          return groups(again, limit)
+              .map(exact -> GroupsResponse.sum(List.of(exact), sum.partial(), limit));
+        });
   }
 
   /** Returns the answers of the nodes that gave one. */

@@ -200,31 +200,29 @@ public final class JobStore {
       ReplicatedStore replicatedStore, long retentionNanos, Consumer<List<String>> onChange) {
     this.replicatedStore = replicatedStore;
     this.retentionMillis = retentionNanos / MILLI;
-    replicatedStore.listen(
-        rows -> {
-          Set<String> ids = new LinkedHashSet<>();
-          for (Row row : rows) {
-            boolean hasChanged = row.text().kind().equals(JOB) && reconcile(row);
-            if (hasChanged || (isAboutJob(row) && !replicatedStore.isOwn(row))) {
-              ids.add(row.text().subject());
-            }
-          }
-          ids.forEach(this::endEarlierFailure);
-          rows.stream()
-              .filter(row -> row.isRemoval() && row.text().kind().equals(JOB))
-              .map(row -> row.text().subject())
-              .filter(id -> !contains(id))
-              .forEach(
-                  id -> {
-                    successes.remove(id);
-                    resultClocks.remove(id);
-                  });
-          if (!ids.isEmpty()) {
-            ids.stream().filter(known::containsKey).forEach(outdated::add);
-            ids.forEach(known::remove);
-            onChange.accept(List.copyOf(ids));
-          }
-        });
+    replicatedStore.listen(rows -> {
+      Set<String> ids = new LinkedHashSet<>();
+      for (Row row : rows) {
+        boolean hasChanged = row.text().kind().equals(JOB) && reconcile(row);
+        if (hasChanged || (isAboutJob(row) && !replicatedStore.isOwn(row))) {
+          ids.add(row.text().subject());
+        }
+      }
+      ids.forEach(this::endEarlierFailure);
+      rows.stream()
+          .filter(row -> row.isRemoval() && row.text().kind().equals(JOB))
+          .map(row -> row.text().subject())
+          .filter(id -> !contains(id))
+          .forEach(id -> {
+            successes.remove(id);
+            resultClocks.remove(id);
+          });
+      if (!ids.isEmpty()) {
+        ids.stream().filter(known::containsKey).forEach(outdated::add);
+        ids.forEach(known::remove);
+        onChange.accept(List.copyOf(ids));
+      }
+    });
   }
 
   /** Returns whether a row is one of the facts that make up a job. */

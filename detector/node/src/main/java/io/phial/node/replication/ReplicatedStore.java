@@ -167,23 +167,22 @@ public final class ReplicatedStore {
   /** Reads the disk, and passes its facts to the listeners. Call it before the first write. */
   public Future<Void> load() {
     return loop.call(disk::load)
-        .map(
-            saved -> {
-              // The last row may be from the very millisecond of the last write.
-              loadedMillis = saved.held().isEmpty() ? 0 : saved.runningMillis() + 1;
-              replica.load(
-                  new DiskState(
-                      saved.clock(),
-                      loadedMillis,
-                      List.of(),
-                      saved.rows(),
-                      saved.held(),
-                      saved.expired()),
-                  loop.nowNanos());
-              tell(saved.rows());
-              loop.every(TICK_MILLIS, writer::onTick);
-              return null;
-            });
+        .map(saved -> {
+          // The last row may be from the very millisecond of the last write.
+          loadedMillis = saved.held().isEmpty() ? 0 : saved.runningMillis() + 1;
+          replica.load(
+              new DiskState(
+                  saved.clock(),
+                  loadedMillis,
+                  List.of(),
+                  saved.rows(),
+                  saved.held(),
+                  saved.expired()),
+              loop.nowNanos());
+          tell(saved.rows());
+          loop.every(TICK_MILLIS, writer::onTick);
+          return null;
+        });
   }
 
   /**
@@ -192,10 +191,9 @@ public final class ReplicatedStore {
    */
   public Future<?> compareWallClocks() {
     return loop.call(antiEntropy::compareWallClocks)
-        .map(
-            answers ->
-                keepsClock =
-                    answers.values().stream().anyMatch(Inventory::isStarted) && !isMerged(answers))
+        .map(answers ->
+            keepsClock =
+                answers.values().stream().anyMatch(Inventory::isStarted) && !isMerged(answers))
         .otherwiseEmpty();
   }
 
@@ -285,16 +283,14 @@ public final class ReplicatedStore {
   private Future<Void> findSuccessor(long endNanos) {
     return loop.call(() -> Future.any(peers.ids().stream().map(this::askToInherit).toList()))
         .otherwiseEmpty()
-        .compose(
-            asked -> {
-              if (antiEntropy.hasSuccessor()) {
-                return awaitDurable(
-                    remove(QuorumMembers.KIND, options.node, ""), Quorum.TWO_OR_ONE);
-              }
-              return loop.nowNanos() - endNanos >= 0 || !antiEntropy.doesAnyStay()
-                  ? Future.succeededFuture()
-                  : loop.timer(LEAVE_RETRY_MILLIS).compose(waited -> findSuccessor(endNanos));
-            });
+        .compose(asked -> {
+          if (antiEntropy.hasSuccessor()) {
+            return awaitDurable(remove(QuorumMembers.KIND, options.node, ""), Quorum.TWO_OR_ONE);
+          }
+          return loop.nowNanos() - endNanos >= 0 || !antiEntropy.doesAnyStay()
+              ? Future.succeededFuture()
+              : loop.timer(LEAVE_RETRY_MILLIS).compose(waited -> findSuccessor(endNanos));
+        });
   }
 
   private Future<Void> askToInherit(String peer) {
@@ -577,30 +573,28 @@ public final class ReplicatedStore {
     List<String> ahead = peers.ids().stream().filter(antiEntropy::isAhead).toList();
     Future<ServiceStatePage> own = onStates(slots);
     return loop.within(READ_MILLIS_MAX, own)
-        .transform(
-            read -> {
-              List<Future<ServiceStatePage>> others =
-                  peers.ids().stream()
-                      .filter(peer -> read.failed() || ahead.contains(peer))
-                      .map(peer -> peers.states(peer, slots))
-                      .toList();
-              return Future.join(others)
-                  .transform(
-                      all -> {
-                        var rest =
-                            new ServiceStatePage(
-                                read.failed() ? replica.unsavedStates() : List.of(),
-                                slots.length,
-                                all.succeeded());
-                        return Stream.concat(Stream.of(own), others.stream())
-                            .filter(Future::succeeded)
-                            .map(Future::result)
-                            .reduce((one, other) -> one.merge(other, slots))
-                            .map(Future::succeededFuture)
-                            .orElse(own)
-                            .map(page -> page.merge(rest, slots));
-                      });
-            });
+        .transform(read -> {
+          List<Future<ServiceStatePage>> others =
+              peers.ids().stream()
+                  .filter(peer -> read.failed() || ahead.contains(peer))
+                  .map(peer -> peers.states(peer, slots))
+                  .toList();
+          return Future.join(others)
+              .transform(all -> {
+                var rest =
+                    new ServiceStatePage(
+                        read.failed() ? replica.unsavedStates() : List.of(),
+                        slots.length,
+                        all.succeeded());
+                return Stream.concat(Stream.of(own), others.stream())
+                    .filter(Future::succeeded)
+                    .map(Future::result)
+                    .reduce((one, other) -> one.merge(other, slots))
+                    .map(Future::succeededFuture)
+                    .orElse(own)
+                    .map(page -> page.merge(rest, slots));
+              });
+        });
   }
 
   /** Sets what runs when this node has been away for so long that it must fetch all states anew. */
@@ -626,12 +620,11 @@ public final class ReplicatedStore {
   /** Fetches the facts of all nodes that answer, and returns those nodes. Never fails. */
   public Future<Set<String>> refresh() {
     Set<String> answered = new HashSet<>();
-    return loop.call(
-            () ->
-                Future.join(
-                    peers.ids().stream()
-                        .map(id -> antiEntropy.sync(id).map(done -> answered.add(id)))
-                        .toList()))
+    return loop.call(() ->
+            Future.join(
+                peers.ids().stream()
+                    .map(id -> antiEntropy.sync(id).map(done -> answered.add(id)))
+                    .toList()))
         .otherwiseEmpty()
         .map(answered);
   }
@@ -669,22 +662,20 @@ public final class ReplicatedStore {
       answers.add(
           antiEntropy
               .sync(peer)
-              .andThen(
-                  done -> {
-                    if (done.succeeded() && answered.add(peer) && nodes.isMajorityWith(answered)) {
-                      read.tryComplete();
-                    }
-                  }));
+              .andThen(done -> {
+                if (done.succeeded() && answered.add(peer) && nodes.isMajorityWith(answered)) {
+                  read.tryComplete();
+                }
+              }));
     }
     Future.join(answers)
-        .onComplete(
-            all -> {
-              if (nodes.isMajorityWith(answered)) {
-                read.tryComplete();
-              } else {
-                read.tryFail(new NotDurableException(nodes.describeMissing(answered)));
-              }
-            });
+        .onComplete(all -> {
+          if (nodes.isMajorityWith(answered)) {
+            read.tryComplete();
+          } else {
+            read.tryFail(new NotDurableException(nodes.describeMissing(answered)));
+          }
+        });
     return read.future();
   }
 

@@ -195,24 +195,23 @@ final class RowAntiEntropy {
     InventoryRequest question = question();
     ask(id, question)
         .compose(inventory -> fetchFacts(id, inventory).map(inventory))
-        .onComplete(
-            result -> {
-              peer.isSuccessor = false;
-              peer.isStaying = result.succeeded() && result.result().isStaying();
-              if (result.succeeded()) {
-                onFacts(id, peer, question, result.result());
-              } else {
-                peer.unansweredClock = question.clock();
-              }
-              peer.isDue |= result.failed();
-              loop.later(
-                  GAP_MILLIS,
-                  () -> {
-                    peer.isAsking = false;
-                    askNext(id, peer);
-                  });
-              done.complete(null, result.cause());
-            });
+        .onComplete(result -> {
+          peer.isSuccessor = false;
+          peer.isStaying = result.succeeded() && result.result().isStaying();
+          if (result.succeeded()) {
+            onFacts(id, peer, question, result.result());
+          } else {
+            peer.unansweredClock = question.clock();
+          }
+          peer.isDue |= result.failed();
+          loop.later(
+              GAP_MILLIS,
+              () -> {
+                peer.isAsking = false;
+                askNext(id, peer);
+              });
+          done.complete(null, result.cause());
+        });
   }
 
   /** Asks each node in reach once, and fetches nothing. Returns the answers, and never fails. */
@@ -231,13 +230,12 @@ final class RowAntiEntropy {
     return network
         .ask(id, question)
         .andThen(
-            ifOk(
-                it -> {
-                  wallClock.onAnswer(
-                      id, it.epochMillis(), it.steadyMillis(), sentNanos, loop.nowNanos());
-                  wallClock.onTick(loop.epochMillis(), loop.nowNanos());
-                  replica.observe(it.clock(), loop.nowNanos());
-                }));
+            ifOk(it -> {
+              wallClock.onAnswer(
+                  id, it.epochMillis(), it.steadyMillis(), sentNanos, loop.nowNanos());
+              wallClock.onTick(loop.epochMillis(), loop.nowNanos());
+              replica.observe(it.clock(), loop.nowNanos());
+            }));
   }
 
   private InventoryRequest question() {
@@ -277,11 +275,10 @@ final class RowAntiEntropy {
     fetchAll(id, transfer, fetched);
     return fetched
         .future()
-        .map(
-            all -> {
-              host.onFacts(transfer.ranges(), transfer.commit(loop.nowNanos()));
-              return null;
-            });
+        .map(all -> {
+          host.onFacts(transfer.ranges(), transfer.commit(loop.nowNanos()));
+          return null;
+        });
   }
 
   private void fetchAll(String id, FactTransfer transfer, Promise<Void> fetched) {
@@ -324,10 +321,8 @@ final class RowAntiEntropy {
         inventory.isStaying()
             && inventory.isSaving()
             && SequenceRangeSet.of(inventory.held()).lacking(own).stream()
-                .allMatch(
-                    range ->
-                        range.lane() == ReplicationLane.VERDICTS
-                            && toHandOver.within(range).isEmpty());
+                .allMatch(range ->
+                    range.lane() == ReplicationLane.VERDICTS && toHandOver.within(range).isEmpty());
     host.onFactsOf(id, inventory);
     fetchHistory();
   }
@@ -343,20 +338,19 @@ final class RowAntiEntropy {
         isFetchingHistory = true;
         fetch(entry.getKey(), peer.history.get(0))
             .andThen(ifOk(host::onRows))
-            .onComplete(
-                done -> {
-                  if (done.failed()) {
-                    peer.history = List.of();
-                    peer.askedClock = peer.completeClock;
-                    peer.isDue = true;
-                  }
-                  loop.later(
-                      0,
-                      () -> {
-                        isFetchingHistory = false;
-                        fetchHistory();
-                      });
-                });
+            .onComplete(done -> {
+              if (done.failed()) {
+                peer.history = List.of();
+                peer.askedClock = peer.completeClock;
+                peer.isDue = true;
+              }
+              loop.later(
+                  0,
+                  () -> {
+                    isFetchingHistory = false;
+                    fetchHistory();
+                  });
+            });
       }
     }
   }

@@ -45,11 +45,10 @@ public final class Snapshot {
   public static Future<Snapshot> of(ReplicatedStore replicatedStore) {
     return replicatedStore
         .refresh()
-        .compose(
-            fresh ->
-                replicatedStore
-                    .loop()
-                    .call(() -> Future.succeededFuture(new Snapshot(replicatedStore))));
+        .compose(fresh ->
+            replicatedStore
+                .loop()
+                .call(() -> Future.succeededFuture(new Snapshot(replicatedStore))));
   }
 
   /** Returns the clocks, the facts and the names of all rows. */

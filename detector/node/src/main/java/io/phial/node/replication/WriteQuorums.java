@@ -100,14 +100,13 @@ final class WriteQuorums {
     }
 
     private void await(String node, Future<?> stored) {
-      stored.onComplete(
-          done -> {
-            awaited--;
-            if (done.succeeded()) {
-              disks.add(node);
-            }
-            decide();
-          });
+      stored.onComplete(done -> {
+        awaited--;
+        if (done.succeeded()) {
+          disks.add(node);
+        }
+        decide();
+      });
     }
 
     private void decide() {

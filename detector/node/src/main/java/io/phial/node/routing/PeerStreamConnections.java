@@ -254,15 +254,12 @@ public final class PeerStreamConnections implements Routing.Network {
         .fireChannelRead(Unpooled.wrappedBuffer(unread));
     channel
         .deregister()
-        .addListener(
-            deregistered ->
-                loop.register(channel)
-                    .addListener(
-                        registered ->
-                            channel
-                                .pipeline()
-                                .addFirst(
-                                    new ReadTimeoutHandler(2 * IDLE_NANOS, TimeUnit.NANOSECONDS))));
+        .addListener(deregistered ->
+            loop.register(channel)
+                .addListener(registered ->
+                    channel
+                        .pipeline()
+                        .addFirst(new ReadTimeoutHandler(2 * IDLE_NANOS, TimeUnit.NANOSECONDS))));
   }
 
   private final class Inbound extends SimpleChannelInboundHandler<ByteBuf> {

@@ -309,55 +309,49 @@ public final class Routing implements ReportSink {
   /** Returns what an operator should know about the routing of reports, one sentence each. */
   public List<NodeProblem> problems() {
     List<NodeProblem> problems = new ArrayList<>();
-    locked(
-        nowNanos -> {
-          for (Router.StreamState stream : router.streams(nowNanos)) {
-            if (stream.relay() != null) {
-              problems.add(
-                  new NodeProblem(
-                      NodeProblem.Cause.DETOUR,
-                      "reports to node "
-                          + stream.peer()
-                          + " take a detour through "
-                          + stream.relay()));
-            } else if (stream.isLate()) {
-              problems.add(
-                  new NodeProblem(
-                      NodeProblem.Cause.DETOUR,
-                      "reports to node " + stream.peer() + " are over a second late"));
-            }
-          }
-          problems.addAll(load.problems());
-          if (nowNanos - abandonedNanos < PROBLEM_NANOS) {
-            problems.add(
-                new NodeProblem(
-                    NodeProblem.Cause.STATEMENT_LOST,
-                    "in the last "
-                        + PROBLEM_NANOS / MINUTE
-                        + " minutes, this node could not pass on a goodbye or another durable report"));
-          }
-        });
+    locked(nowNanos -> {
+      for (Router.StreamState stream : router.streams(nowNanos)) {
+        if (stream.relay() != null) {
+          problems.add(
+              new NodeProblem(
+                  NodeProblem.Cause.DETOUR,
+                  "reports to node " + stream.peer() + " take a detour through " + stream.relay()));
+        } else if (stream.isLate()) {
+          problems.add(
+              new NodeProblem(
+                  NodeProblem.Cause.DETOUR,
+                  "reports to node " + stream.peer() + " are over a second late"));
+        }
+      }
+      problems.addAll(load.problems());
+      if (nowNanos - abandonedNanos < PROBLEM_NANOS) {
+        problems.add(
+            new NodeProblem(
+                NodeProblem.Cause.STATEMENT_LOST,
+                "in the last "
+                    + PROBLEM_NANOS / MINUTE
+                    + " minutes, this node could not pass on a goodbye or another durable report"));
+      }
+    });
     return problems;
   }
 
   /** Loads the clients of gained slots, drops those of lost ones, and routes by this view. */
   public void onView(View next) {
-    locked(
-        nowNanos -> {
-          takeover.onView(next, nowNanos);
-          view = next;
-          isRefusing = router.isRefusing(nowNanos);
-          isFlushWanted = true;
-        });
+    locked(nowNanos -> {
+      takeover.onView(next, nowNanos);
+      view = next;
+      isRefusing = router.isRefusing(nowNanos);
+      isFlushWanted = true;
+    });
   }
 
   /** Implements {@link ClientStore.TakeoverAccess}. */
   public void withTakeover(ObjLongConsumer<Takeover> task) {
-    locked(
-        nowNanos -> {
-          task.accept(takeover, nowNanos);
-          isFlushWanted |= !takeover.isIdle();
-        });
+    locked(nowNanos -> {
+      task.accept(takeover, nowNanos);
+      isFlushWanted |= !takeover.isIdle();
+    });
   }
 
   /** Drops all clients without events, because other nodes judge them now. */
@@ -367,13 +361,12 @@ public final class Routing implements ReportSink {
 
   /** As {@link #releaseAll}, and sends clients to other nodes until there is a new view. */
   public void onOwnDeath() {
-    locked(
-        nowNanos -> {
-          view = null;
-          isRefusing = true;
-          takeover.releaseAll();
-          router.onOwnDeath(nowNanos);
-        });
+    locked(nowNanos -> {
+      view = null;
+      isRefusing = true;
+      takeover.releaseAll();
+      router.onOwnDeath(nowNanos);
+    });
   }
 
   /** Updates the nodes that share clients with this one. */
@@ -386,35 +379,32 @@ public final class Routing implements ReportSink {
 
   /** Handles a packet of another node. Call it on the routing's loop. */
   public void onPacket(StreamPacket packet) {
-    locked(
-        nowNanos -> {
-          requestsRead = 0;
-          router.onPacket(packet, nowNanos);
-          requestsPerPacket = requestsRead > 0 ? requestsRead : requestsPerPacket;
-          wakeAt(flushedNanos + Router.TICK_NANOS);
-        });
+    locked(nowNanos -> {
+      requestsRead = 0;
+      router.onPacket(packet, nowNanos);
+      requestsPerPacket = requestsRead > 0 ? requestsRead : requestsPerPacket;
+      wakeAt(flushedNanos + Router.TICK_NANOS);
+    });
   }
 
   /** Sends an owner's answer or notice to an access node, which may be this one. */
   public void reply(String node, Message message) {
-    locked(
-        nowNanos -> {
-          router.reply(node, message, nowNanos);
-          if (!node.equals(selfId)) {
-            // The replies to one batch come from several shards, and should share a packet.
-            wakeAt(nowNanos + (requestsPerPacket > 1 ? MILLI : 0));
-          }
-        });
+    locked(nowNanos -> {
+      router.reply(node, message, nowNanos);
+      if (!node.equals(selfId)) {
+        // The replies to one batch come from several shards, and should share a packet.
+        wakeAt(nowNanos + (requestsPerPacket > 1 ? MILLI : 0));
+      }
+    });
   }
 
   /** Tells the owners that this node has dropped some of an input since an instant. */
   void onDropped(Report.Input input, long sinceNanos) {
-    locked(
-        nowNanos -> {
-          router.onShed(input, sinceNanos, nowNanos);
-          load.onDropped();
-          isFlushWanted = true;
-        });
+    locked(nowNanos -> {
+      router.onShed(input, sinceNanos, nowNanos);
+      load.onDropped();
+      isFlushWanted = true;
+    });
   }
 
   String selfId() {
@@ -520,14 +510,13 @@ public final class Routing implements ReportSink {
 
   private Future<Reply> route(Report report, long sinceNanos) {
     Promise<Reply> reply = Promise.promise();
-    locked(
-        nowNanos -> {
-          router.request(report, Math.max(0, nowNanos - sinceNanos), answer(reply), nowNanos);
-          if (isFlushWanted) {
-            requestsQueued++;
-            wakeAt(flushedNanos + Math.max(0, requestsPerFlush - 1) * GAP_NANOS_PER_REQUEST);
-          }
-        });
+    locked(nowNanos -> {
+      router.request(report, Math.max(0, nowNanos - sinceNanos), answer(reply), nowNanos);
+      if (isFlushWanted) {
+        requestsQueued++;
+        wakeAt(flushedNanos + Math.max(0, requestsPerFlush - 1) * GAP_NANOS_PER_REQUEST);
+      }
+    });
     return reply.future();
   }
 
@@ -562,14 +551,13 @@ public final class Routing implements ReportSink {
     public Future<Reply> declare(ClientSpec spec) {
       boolean isNew = spec().equals(UNDECLARED);
       Promise<Reply> reply = Promise.promise();
-      locked(
-          nowNanos -> {
-            if (isNew || number() != 0) {
-              router.open(this, spec, waitedNanos(nowNanos), answer(reply), nowNanos);
-            } else {
-              answer(reply).accept(Router.NOT_REACHED);
-            }
-          });
+      locked(nowNanos -> {
+        if (isNew || number() != 0) {
+          router.open(this, spec, waitedNanos(nowNanos), answer(reply), nowNanos);
+        } else {
+          answer(reply).accept(Router.NOT_REACHED);
+        }
+      });
       return reply.future();
     }
 
@@ -702,18 +690,15 @@ public final class Routing implements ReportSink {
 
     @Override
     public void handOver(Delivery request) {
-      afterwards.add(
-          () ->
-              shards
-                  .whenCommandsHaveRun()
-                  .compose(all -> store.whenTimingsShared())
-                  .onSuccess(
-                      written ->
-                          locked(
-                              nowNanos -> {
-                                takeover.onHandedOver(request, nowNanos);
-                                isFlushWanted = true;
-                              })));
+      afterwards.add(() ->
+          shards
+              .whenCommandsHaveRun()
+              .compose(all -> store.whenTimingsShared())
+              .onSuccess(written ->
+                  locked(nowNanos -> {
+                    takeover.onHandedOver(request, nowNanos);
+                    isFlushWanted = true;
+                  })));
     }
   }
 }

@@ -116,11 +116,10 @@ public final class AcceptQueue {
   private void onTaken(ChannelHandlerContext server) {
     server
         .executor()
-        .execute(
-            () -> {
-              room = BATCH;
-              serve(server);
-            });
+        .execute(() -> {
+          room = BATCH;
+          serve(server);
+        });
   }
 
   /** The clients that wait, here or to come back, are not silent of their own accord. */

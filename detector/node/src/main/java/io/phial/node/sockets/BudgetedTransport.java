@@ -74,12 +74,11 @@ public final class BudgetedTransport {
     public VertxThread newVertxThread(
         Runnable target, String name, boolean isWorker, long timeMax, TimeUnit unit) {
       var thread = new VertxThread(target, name, isWorker, timeMax, unit);
-      thread.setUncaughtExceptionHandler(
-          (failed, e) -> {
-            if (!isWorker || !(e instanceof RejectedExecutionException)) {
-              failed.getThreadGroup().uncaughtException(failed, e);
-            }
-          });
+      thread.setUncaughtExceptionHandler((failed, e) -> {
+        if (!isWorker || !(e instanceof RejectedExecutionException)) {
+          failed.getThreadGroup().uncaughtException(failed, e);
+        }
+      });
       return thread;
     }
   }

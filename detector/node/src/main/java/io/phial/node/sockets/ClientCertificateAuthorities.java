@@ -65,15 +65,14 @@ public final class ClientCertificateAuthorities implements X509TrustManager, Sha
     Supplier<Future<Boolean>> load =
         () -> vertx.executeBlocking(() -> load(vertx, Path.of(file)), false);
     return load.get()
-        .transform(
-            first -> {
-              if (current == null) {
-                String why = first.failed() ? first.cause().getMessage() : "it is empty or missing";
-                throw new StartException(SETTING + " " + file + " cannot be used: " + why);
-              }
-              reloader.start(vertx, config.tlsReload(), load);
-              return Future.succeededFuture();
-            });
+        .transform(first -> {
+          if (current == null) {
+            String why = first.failed() ? first.cause().getMessage() : "it is empty or missing";
+            throw new StartException(SETTING + " " + file + " cannot be used: " + why);
+          }
+          reloader.start(vertx, config.tlsReload(), load);
+          return Future.succeededFuture();
+        });
   }
 
   private boolean load(Vertx vertx, Path file) throws Exception {

@@ -105,10 +105,9 @@ public final class Reloader {
     FileSystem files = vertx.fileSystem();
     return files
         .props(path)
-        .compose(
-            props ->
-                props.size() > bytesMax
-                    ? Future.failedFuture(path + " is larger than " + bytesMax + " bytes")
-                    : files.readFile(path));
+        .compose(props ->
+            props.size() > bytesMax
+                ? Future.failedFuture(path + " is larger than " + bytesMax + " bytes")
+                : files.readFile(path));
   }
 }

@@ -81,11 +81,8 @@ final class TlsFiles {
     }
     return vertx
         .executeBlocking(() -> PemFiles.isPair(vertx, next.cert(), next.key()), false)
-        .compose(
-            isPair ->
-                isPair
-                    ? apply(next)
-                    : Future.failedFuture("they are not a certificate and its key"));
+        .compose(isPair ->
+            isPair ? apply(next) : Future.failedFuture("they are not a certificate and its key"));
   }
 
   private Future<Boolean> apply(Contents next) {

@@ -402,25 +402,24 @@ public final class ViewCoordinator extends VerticleBase {
     int timesDeclaredDead = slotOwners.timesDeclaredDead();
     store
         .readView()
-        .onComplete(
-            result -> {
-              busy = false;
-              stopped |= result.succeeded() && !result.result().map(listener::accepts).orElse(true);
-              // Discard a read that started before this node was declared dead: it came from the
-              // old view store.
-              if (result.succeeded()
-                  && !stopped
-                  && timesDeclaredDead == slotOwners.timesDeclaredDead()) {
-                unsure = false;
-                storedEpoch = result.result().map(View::epoch).orElse(0L);
-                result.result().ifPresentOrElse(this::adopt, slotOwners::onEmptyStore);
-                coordinate();
-              }
-              if (again) {
-                again = false;
-                read();
-              }
-            });
+        .onComplete(result -> {
+          busy = false;
+          stopped |= result.succeeded() && !result.result().map(listener::accepts).orElse(true);
+          // Discard a read that started before this node was declared dead: it came from the
+          // old view store.
+          if (result.succeeded()
+              && !stopped
+              && timesDeclaredDead == slotOwners.timesDeclaredDead()) {
+            unsure = false;
+            storedEpoch = result.result().map(View::epoch).orElse(0L);
+            result.result().ifPresentOrElse(this::adopt, slotOwners::onEmptyStore);
+            coordinate();
+          }
+          if (again) {
+            again = false;
+            read();
+          }
+        });
   }
 
   private void adopt(View next) {
@@ -566,21 +565,19 @@ public final class ViewCoordinator extends VerticleBase {
     busy = true;
     store
         .writeView(storedEpoch, next)
-        .onComplete(
-            result -> {
-              busy = false;
-              if (result.succeeded() && result.result()) {
-                storedEpoch = next.epoch();
-                adopt(next);
-              } else {
-                if (result.failed()) {
-                  LOG.warn(
-                      "view epoch={} not written: {}", next.epoch(), result.cause().toString());
-                }
-                unsure = true;
-                readNanos = clock.getAsLong() - READ_NANOS;
-              }
-            });
+        .onComplete(result -> {
+          busy = false;
+          if (result.succeeded() && result.result()) {
+            storedEpoch = next.epoch();
+            adopt(next);
+          } else {
+            if (result.failed()) {
+              LOG.warn("view epoch={} not written: {}", next.epoch(), result.cause().toString());
+            }
+            unsure = true;
+            readNanos = clock.getAsLong() - READ_NANOS;
+          }
+        });
   }
 
   /** Number of ALIVE nodes with a lower id than this one; -1 if this node is not ALIVE. */

@@ -123,11 +123,10 @@ class AlertEvaluatorTest {
           .forEach(it -> it.answer(question));
       List<String> silent =
           peers().stream()
-              .filter(
-                  peer ->
-                      !process.isOnBus
-                          || !nodes.get(peer).process.isOnBus
-                          || nodes.get(peer).losesAnswers)
+              .filter(peer ->
+                  !process.isOnBus
+                      || !nodes.get(peer).process.isOnBus
+                      || nodes.get(peer).losesAnswers)
               .toList();
       List<HealthSurvey.Answer> answers =
           nodes.values().stream()
@@ -157,12 +156,11 @@ class AlertEvaluatorTest {
     private HealthSurvey.Answer answer(HealthSurvey.Question question) {
       evaluator.onQuestion(question);
       FailureCounts tally = new FailureCounts(16);
-      clients.forEach(
-          (client, health) -> {
-            if (health.isFailing()) {
-              tally.add(client, "", true);
-            }
-          });
+      clients.forEach((client, health) -> {
+        if (health.isFailing()) {
+          tally.add(client, "", true);
+        }
+      });
       var found = new ScanResult(tally.counts(), clients, Map.of(), Map.of(), blindness, Map.of());
       return new HealthSurvey.Answer(id, 0, 0, found, problems, List.of(), List.of());
     }
@@ -422,11 +420,10 @@ class AlertEvaluatorTest {
   void shouldTellBothReceiversOfAFurtherOverdueClient() throws Exception {
     List<String> history = new ArrayList<>();
     new Node("n1", 0)
-        .process.replicatedStore.listen(
-            rows ->
-                rows.stream()
-                    .filter(row -> row.text().kind().equals("alert"))
-                    .forEach(row -> history.add(row.text().details())));
+        .process.replicatedStore.listen(rows ->
+            rows.stream()
+                .filter(row -> row.text().kind().equals("alert"))
+                .forEach(row -> history.add(row.text().details())));
     Node blind = new Node("n2", 0);
     pass(65);
     List<ProlongedBlindness.Overdue> overdue = new ArrayList<>();

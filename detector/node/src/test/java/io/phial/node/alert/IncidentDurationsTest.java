@@ -17,11 +17,10 @@ class IncidentDurationsTest {
 
   private final List<Long> measuredAt = new ArrayList<>();
   private final IncidentDurations meter =
-      new IncidentDurations(
-          (alert, foundMillis, wellMillis, nowMillis) -> {
-            measuredAt.add(nowMillis);
-            return Future.succeededFuture(Optional.empty());
-          });
+      new IncidentDurations((alert, foundMillis, wellMillis, nowMillis) -> {
+        measuredAt.add(nowMillis);
+        return Future.succeededFuture(Optional.empty());
+      });
 
   private void step(long nowMillis, long steadyAtMillis) {
     Alert alert = Alert.of("client:a", Alert.Kind.CLIENT, "a", 1, "why", OPENED_MILLIS, 0);

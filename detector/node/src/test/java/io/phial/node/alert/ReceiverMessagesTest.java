@@ -191,11 +191,10 @@ class ReceiverMessagesTest {
             new JsonArray(MESSAGES.of(Format.ALERTMANAGER, notices, NOW_MILLIS))
                 .stream()
                     .map(JsonObject.class::cast)
-                    .map(
-                        one ->
-                            one.getJsonObject("labels").getString("severity")
-                                + " "
-                                + one.getString("endsAt")))
+                    .map(one ->
+                        one.getJsonObject("labels").getString("severity")
+                            + " "
+                            + one.getString("endsAt")))
         .containsExactly("warning 1970-01-01T00:09:00Z", "critical 1970-01-01T00:25:00Z");
   }
 

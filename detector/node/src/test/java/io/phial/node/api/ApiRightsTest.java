@@ -110,11 +110,10 @@ class ApiRightsTest {
     api.testAlert = Promise.promise().future();
     HttpRequest request = request("POST", "/v1/admin/test-alert", "admin");
     var answers =
-        Stream.generate(
-                () ->
-                    api.client
-                        .sendAsync(request, HttpResponse.BodyHandlers.ofString())
-                        .thenApply(HttpResponse::body))
+        Stream.generate(() ->
+                api.client
+                    .sendAsync(request, HttpResponse.BodyHandlers.ofString())
+                    .thenApply(HttpResponse::body))
             .limit(9)
             .toArray(CompletableFuture<?>[]::new);
     assertThat(CompletableFuture.anyOf(answers).get()).asString().contains("too many test alerts");

@@ -68,11 +68,10 @@ class AccessControlTest {
   void shouldCheckATokenOnceAndAnswerOnTheCallersThread() throws Exception {
     trust(ISSUER.jwks());
     Promise<Boolean> sameThread = Promise.promise();
-    VERTX.runOnContext(
-        unused -> {
-          Thread caller = Thread.currentThread();
-          ask(TOKEN).map(rights -> caller.equals(Thread.currentThread())).onComplete(sameThread);
-        });
+    VERTX.runOnContext(unused -> {
+      Thread caller = Thread.currentThread();
+      ask(TOKEN).map(rights -> caller.equals(Thread.currentThread())).onComplete(sameThread);
+    });
     assertThat(await(sameThread.future())).isTrue();
     assertThat(ask(TOKEN).result()).isEqualTo(SHOP);
     assertThat(ask(null).result()).isEqualTo(Rights.NONE);

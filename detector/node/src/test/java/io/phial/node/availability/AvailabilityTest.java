@@ -371,11 +371,10 @@ class AvailabilityTest {
 
   private static UptimeRecorder recorder(ReplicatedStoresFixture.Node node, List<Row> written) {
     var recorder = new UptimeRecorder(node.replicatedStore, node.id, List::of);
-    node.replicatedStore.listen(
-        rows ->
-            rows.stream()
-                .filter(it -> it.text().kind().equals(UptimeRecorder.KIND))
-                .forEach(written::add));
+    node.replicatedStore.listen(rows ->
+        rows.stream()
+            .filter(it -> it.text().kind().equals(UptimeRecorder.KIND))
+            .forEach(written::add));
     node.aheadMillis = -node.epochMillis();
     node.start();
     return recorder;

@@ -172,13 +172,12 @@ abstract class ClusterContract<C extends ViewStore> {
   void shouldCompleteOnTheCallersContext() throws Exception {
     Context caller = vertx.getOrCreateContext();
     Promise<Boolean> same = Promise.promise();
-    caller.runOnContext(
-        v ->
-            cluster
-                .readView()
-                .compose(read -> ask(SELF, "echo", Buffer.buffer()))
-                .compose(answer -> cluster.readTimings(new BitSet()))
-                .onComplete(done -> same.complete(Vertx.currentContext() == caller)));
+    caller.runOnContext(v ->
+        cluster
+            .readView()
+            .compose(read -> ask(SELF, "echo", Buffer.buffer()))
+            .compose(answer -> cluster.readTimings(new BitSet()))
+            .onComplete(done -> same.complete(Vertx.currentContext() == caller)));
     assertThat(await(same.future())).isTrue();
   }
 

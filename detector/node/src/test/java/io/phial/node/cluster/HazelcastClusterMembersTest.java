@@ -247,10 +247,9 @@ final class HazelcastClusterMembersTest {
   @Order(9)
   void shouldOnlyWarnWhenHazelcastsInternalsChanged() {
     MemberEviction changed =
-        new MemberEviction(
-            (hazelcast, member, reason) -> {
-              throw new NoSuchMethodError("suspectMember");
-            });
+        new MemberEviction((hazelcast, member, reason) -> {
+          throw new NoSuchMethodError("suspectMember");
+        });
     HazelcastInstance hazelcast = nodes.get(0).hazelcast();
     assertThat(hazelcast).isNotNull();
     assertThat(changed.evict(hazelcast, "n2", ClusterFixture.INCARNATION)).isZero();

@@ -87,16 +87,15 @@ public final class RecordingViewStore implements ViewStore {
 
   @Override
   public Future<Boolean> writeView(long expectedEpoch, View next) {
-    return operate(
-        () -> {
-          long epoch = view == null ? 0 : view.epoch();
-          if (beaten || epoch != expectedEpoch) {
-            return false;
-          }
-          view = next;
-          written.add(next);
-          return true;
-        });
+    return operate(() -> {
+      long epoch = view == null ? 0 : view.epoch();
+      if (beaten || epoch != expectedEpoch) {
+        return false;
+      }
+      view = next;
+      written.add(next);
+      return true;
+    });
   }
 
   @Override
@@ -104,11 +103,10 @@ public final class RecordingViewStore implements ViewStore {
 
   @Override
   public Future<Void> writeTimings(Map<Integer, byte[]> bySlot) {
-    return operate(
-        () -> {
-          timings.putAll(bySlot);
-          return null;
-        });
+    return operate(() -> {
+      timings.putAll(bySlot);
+      return null;
+    });
   }
 
   @Override

@@ -80,15 +80,14 @@ class UnauthenticatedPeerTest {
     Buffer all = Buffer.buffer();
     Future<NetSocket> member = vertx.createNetClient().connect(port, "127.0.0.1");
     member.onSuccess(open -> open.handler(caller::write));
-    caller.handler(
-        chunk -> {
-          if (all.appendBuffer(chunk).length() > PeerAuthenticator.PROOF_BYTES) {
-            heard.add(all.getBytes());
-            member.onSuccess(open -> open.write(chunk));
-          } else {
-            caller.write(chunk);
-          }
-        });
+    caller.handler(chunk -> {
+      if (all.appendBuffer(chunk).length() > PeerAuthenticator.PROOF_BYTES) {
+        heard.add(all.getBytes());
+        member.onSuccess(open -> open.write(chunk));
+      } else {
+        caller.write(chunk);
+      }
+    });
     caller.closeHandler(end -> heard.add(all.getBytes()));
   }
 }

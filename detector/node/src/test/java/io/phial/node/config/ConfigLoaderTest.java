@@ -476,12 +476,11 @@ class ConfigLoaderTest {
 
   @Test
   void shouldRefuseWrongProfilesWithOptionBoundAndValue() {
-    assertThatThrownBy(
-            () ->
-                ConfigLoader.load(
-                    null,
-                    Map.of(),
-                    Map.of("profiles.game.interval-min", "5s", "profiles.iot.dead-phi", "2")))
+    assertThatThrownBy(() ->
+            ConfigLoader.load(
+                null,
+                Map.of(),
+                Map.of("profiles.game.interval-min", "5s", "profiles.iot.dead-phi", "2")))
         .hasMessageContaining(
             "profiles.game.interval-max must be at least profiles.game.interval-min (5s), was 2s")
         .hasMessageContaining(

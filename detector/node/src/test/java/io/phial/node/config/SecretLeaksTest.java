@@ -176,9 +176,8 @@ class SecretLeaksTest {
           assertClean(e.getMessage());
         }
       }
-      assertThatThrownBy(
-              () ->
-                  ConfigLoader.load(null, Map.of(secret.environmentName() + "X", value), Map.of()))
+      assertThatThrownBy(() ->
+              ConfigLoader.load(null, Map.of(secret.environmentName() + "X", value), Map.of()))
           .hasMessageContaining("did you mean")
           .hasMessageNotContaining(MARKER);
     }

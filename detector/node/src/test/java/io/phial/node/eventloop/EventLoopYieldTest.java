@@ -44,26 +44,24 @@ class EventLoopYieldTest {
   void shouldLookAtTheSocketsBetweenTheSteps() throws Exception {
     NetServer server = vertx.createNetServer();
     Promise<Void> accepted = Promise.promise();
-    server.connectHandler(
-        socket -> {
-          socket.handler(bytes -> heard.incrementAndGet());
-          accepted.complete();
-        });
+    server.connectHandler(socket -> {
+      socket.handler(bytes -> heard.incrementAndGet());
+      accepted.complete();
+    });
     int port = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
     Context loop = vertx.getOrCreateContext();
     try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
       Await.completed(accepted.future());
       OutputStream out = client.getOutputStream();
-      loop.runOnContext(
-          unused -> {
-            try {
-              // The byte now waits in the socket buffer.
-              out.write(1);
-            } catch (java.io.IOException e) {
-              throw new java.io.UncheckedIOException(e);
-            }
-            work(loop);
-          });
+      loop.runOnContext(unused -> {
+        try {
+          // The byte now waits in the socket buffer.
+          out.write(1);
+        } catch (java.io.IOException e) {
+          throw new java.io.UncheckedIOException(e);
+        }
+        work(loop);
+      });
       Await.until(heard::get, 1);
     }
     assertThat(steps.get()).isLessThan(STEPS);

@@ -51,12 +51,8 @@ class EventServiceTest {
       events = new EventService(process.replicatedStore, this::gossip, shards.slotOwners, 100);
       journal = events.journal();
       process.start();
-      events.start(
-          (client, task) ->
-              shards
-                  .shards
-                  .ofId(client)
-                  .offer((on, now) -> task.run(on.owner(), on.health(), now)));
+      events.start((client, task) ->
+          shards.shards.ofId(client).offer((on, now) -> task.run(on.owner(), on.health(), now)));
       nodes.put(id, this);
     }
 
@@ -258,10 +254,9 @@ class EventServiceTest {
 
     n3.process.isCutOff = false;
     pass(60);
-    nodes.forEach(
-        (id, node) ->
-            assertThat(node.read())
-                .containsExactly(client + " ALIVE", client + " DEAD", client + " ALIVE"));
+    nodes.forEach((id, node) ->
+        assertThat(node.read())
+            .containsExactly(client + " ALIVE", client + " DEAD", client + " ALIVE"));
   }
 
   @Test

@@ -68,27 +68,25 @@ class WebhookTest {
     HttpServer server =
         vertx
             .createHttpServer()
-            .requestHandler(
-                request ->
-                    request
-                        .body()
-                        .onSuccess(
-                            body -> {
-                              check(
-                                  request.headers().get("phial-timestamp"),
-                                  body.getBytes(),
-                                  request.headers().get("phial-signature"));
-                              askedNanos.add(System.nanoTime());
-                              request.response().putHeader("retry-after", retryAfter);
-                              if (hanging.getAndUpdate(n -> Math.max(0, n - 1)) > 0) {
-                                return;
-                              }
-                              boolean fails = failing.getAndUpdate(n -> Math.max(0, n - 1)) > 0;
-                              if (!fails) {
-                                bodies.add(body.toString());
-                              }
-                              request.response().setStatusCode(fails ? 500 : 204).end();
-                            }));
+            .requestHandler(request ->
+                request
+                    .body()
+                    .onSuccess(body -> {
+                      check(
+                          request.headers().get("phial-timestamp"),
+                          body.getBytes(),
+                          request.headers().get("phial-signature"));
+                      askedNanos.add(System.nanoTime());
+                      request.response().putHeader("retry-after", retryAfter);
+                      if (hanging.getAndUpdate(n -> Math.max(0, n - 1)) > 0) {
+                        return;
+                      }
+                      boolean fails = failing.getAndUpdate(n -> Math.max(0, n - 1)) > 0;
+                      if (!fails) {
+                        bodies.add(body.toString());
+                      }
+                      request.response().setStatusCode(fails ? 500 : 204).end();
+                    }));
     int port = ApiFixture.await(server.listen(0, "127.0.0.1")).actualPort();
     url = "http://127.0.0.1:" + port + "/hook";
     settings = settings(Duration.ofMinutes(1));
@@ -137,14 +135,13 @@ class WebhookTest {
   }
 
   private void moveToASenderWithoutFacts() {
-    onLoop(
-        () -> {
-          firstNode.kill();
-          secondNode.kill();
-          marks = stores.node("n3").start().replicatedStore;
-          second = hook(marks);
-          mine = second;
-        });
+    onLoop(() -> {
+      firstNode.kill();
+      secondNode.kill();
+      marks = stores.node("n3").start().replicatedStore;
+      second = hook(marks);
+      mine = second;
+    });
   }
 
   /** Lists one client at a time. */
@@ -177,11 +174,10 @@ class WebhookTest {
 
   private void onLoop(Runnable task) {
     Promise<Void> done = Promise.promise();
-    loop.runOnContext(
-        v -> {
-          task.run();
-          done.complete();
-        });
+    loop.runOnContext(v -> {
+      task.run();
+      done.complete();
+    });
     ApiFixture.await(done.future());
   }
 
@@ -280,11 +276,10 @@ class WebhookTest {
   @Test
   void shouldSendAgainWhatWasNotAnsweredInTime() throws Exception {
     settings = settings(Duration.ofMillis(300));
-    onLoop(
-        () -> {
-          first = hook(firstNode.replicatedStore);
-          mine = first;
-        });
+    onLoop(() -> {
+      first = hook(firstNode.replicatedStore);
+      mine = first;
+    });
     hanging.set(1);
     append(1);
     until(() -> count("phial.webhooks.events.delivered") == 1);

@@ -168,11 +168,10 @@ class OverloadTest {
             vertx
                 .timer(1)
                 .compose(onLoop -> server.listen(0, "127.0.0.1"))
-                .map(
-                    bound -> {
-                      openGuard.limitPort(bound.actualPort(), true);
-                      return bound.actualPort();
-                    }));
+                .map(bound -> {
+                  openGuard.limitPort(bound.actualPort(), true);
+                  return bound.actualPort();
+                }));
     for (int i = 0; i < NEWCOMERS; i++) {
       sockets.add(new Socket(InetAddress.getLoopbackAddress(), openPort));
     }

@@ -199,11 +199,10 @@ class SdkIngressTest {
     phial.awaitRegistered(Duration.ofSeconds(20));
     phial.abandon();
     // After a late ack, the client has had more than one connection.
-    Await.isTrue(
-        () -> {
-          List<String> calls = List.copyOf(first.sink.calls);
-          return 2 * Collections.frequency(calls, "lost a") == calls.size();
-        });
+    Await.isTrue(() -> {
+      List<String> calls = List.copyOf(first.sink.calls);
+      return 2 * Collections.frequency(calls, "lost a") == calls.size();
+    });
     assertThat(first.sink.calls).containsOnly("connect a", "lost a");
   }
 

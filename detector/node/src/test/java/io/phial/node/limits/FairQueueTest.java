@@ -15,14 +15,13 @@ class FairQueueTest {
   private FairQueue queue = new FairQueue("things", 8, 10);
 
   private List<Future<Void>> offer(String holder, int count) {
-    return Stream.generate(
-            () ->
-                queue.run(
-                    holder,
-                    () -> {
-                      begun.add(holder);
-                      return Future.<Void>future(running::add);
-                    }))
+    return Stream.generate(() ->
+            queue.run(
+                holder,
+                () -> {
+                  begun.add(holder);
+                  return Future.<Void>future(running::add);
+                }))
         .limit(count)
         .toList();
   }

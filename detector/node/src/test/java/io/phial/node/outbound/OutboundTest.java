@@ -78,12 +78,11 @@ class OutboundTest {
     } else if (head.startsWith("CONNECT")) {
       tunnels
           .connect(chatPort, "127.0.0.1")
-          .onSuccess(
-              chat -> {
-                caller.handler(chat::write);
-                chat.handler(caller::write);
-                caller.write(OK);
-              });
+          .onSuccess(chat -> {
+            caller.handler(chat::write);
+            chat.handler(caller::write);
+            caller.write(OK);
+          });
     } else {
       caller.write(OK);
     }

@@ -37,11 +37,10 @@ class ReceiverClientTest {
     HttpServer server =
         vertx
             .createHttpServer()
-            .requestHandler(
-                request -> {
-                  seen.add(request.uri() + " " + request.getHeader("authorization"));
-                  request.response().setStatusCode(303).putHeader("location", "/other").end();
-                });
+            .requestHandler(request -> {
+              seen.add(request.uri() + " " + request.getHeader("authorization"));
+              request.response().setStatusCode(303).putHeader("location", "/other").end();
+            });
     int port = await(server.listen(0, "127.0.0.1")).actualPort();
     ReceiverClient.Answer answer =
         post("http://ann:a+b%2F:c@d@127.0.0.1:" + port + "/x%20y?to=e@f");

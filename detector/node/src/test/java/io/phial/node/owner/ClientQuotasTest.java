@@ -60,13 +60,11 @@ class ClientQuotasTest {
   void shouldLetOthersInAfterTheClientsOfAFullTenantHaveGrown() {
     IntStream.range(0, 5).forEach(i -> register("shop/" + i));
     accepted(i -> register("evil/" + "x".repeat(40) + i));
-    shard.forEachRow(
-        row -> {
-          if (shard.id(row).startsWith("evil/")) {
-            quotas.charge(
-                row, shard.spec(row).withZone("z".repeat(64)).withMachine("m".repeat(64)));
-          }
-        });
+    shard.forEachRow(row -> {
+      if (shard.id(row).startsWith("evil/")) {
+        quotas.charge(row, shard.spec(row).withZone("z".repeat(64)).withMachine("m".repeat(64)));
+      }
+    });
     assertThat(register("evil/more")).contains("quota of this tenant");
     assertThat(register("shop/web")).isEmpty();
   }

@@ -96,12 +96,11 @@ class ExpectationSharesTest {
   @Test
   void shouldRecordEveryOptionUnlessTheSameControllerReportsACount() {
     List<String> texts = new ArrayList<>();
-    node.replicatedStore.listen(
-        rows ->
-            rows.stream()
-                .map(Row::text)
-                .filter(it -> it.kind().equals("change"))
-                .forEach(it -> texts.add(it.details())));
+    node.replicatedStore.listen(rows ->
+        rows.stream()
+            .map(Row::text)
+            .filter(it -> it.kind().equals("change"))
+            .forEach(it -> texts.add(it.details())));
     List<String> authors =
         List.of("k8s (token 1) at a:1", "k8s (token 2) at a:2", "eve (token 3) at a:3");
     for (String name : authors) {

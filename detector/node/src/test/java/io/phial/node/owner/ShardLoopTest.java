@@ -88,10 +88,9 @@ class ShardLoopTest {
     var node = new ShardsFixture("n1", new RecordingViewStore());
     node.pass(Duration.ofSeconds(10));
     assertThat(node.shards.takeBlindTimes())
-        .anyMatch(
-            it ->
-                it.cause() == BlindCause.IMPAIRED
-                    && it.untilNanos() - it.sinceNanos() > 8 * Nanos.SECOND);
+        .anyMatch(it ->
+            it.cause() == BlindCause.IMPAIRED
+                && it.untilNanos() - it.sinceNanos() > 8 * Nanos.SECOND);
 
     node.adopt(view);
     node.pass(Duration.ofSeconds(10));
@@ -254,11 +253,10 @@ class ShardLoopTest {
   void shouldNotGiveATaskATimeFromBeforeItWasQueued() {
     ShardLoop shard = parts.shards.all().get(0);
     List<Long> times = new ArrayList<>();
-    shard.offer(
-        (slow, begunNanos) -> {
-          parts.nowNanos += 500_000_000;
-          shard.offer((next, nowNanos) -> times.add(nowNanos));
-        });
+    shard.offer((slow, begunNanos) -> {
+      parts.nowNanos += 500_000_000;
+      shard.offer((next, nowNanos) -> times.add(nowNanos));
+    });
     shard.turn();
     assertThat(times).containsExactly(parts.nowNanos);
   }

@@ -121,10 +121,9 @@ public final class ShardsFixture {
     // A takeover would wait for a handover from any node that gossip has not listed yet.
     router.onMembers(
         Stream.of("n1", "n2", "n3", "n4")
-            .map(
-                other ->
-                    new PeerStatus(
-                        node(other), 1, PeerState.LEFT, 0, 0, 0, true, false, false, false, ""))
+            .map(other ->
+                new PeerStatus(
+                    node(other), 1, PeerState.LEFT, 0, 0, 0, true, false, false, false, ""))
             .toList(),
         nowNanos);
     takeover = new Takeover(id, shards.all().size(), 0, router, wiring);
@@ -204,18 +203,15 @@ public final class ShardsFixture {
     @Override
     public void read(long load, BitSet slots, boolean isFirst) {
       reads.add(() -> takeover.onJobs(load, clients.jobs()::idsIn));
-      reads.add(
-          () ->
-              store
-                  .readTimings(slots)
-                  .onSuccess(
-                      any -> {
-                        takeover.onServices(
-                            load,
-                            new Takeover.Page(
-                                slots, List.copyOf(store.states.values()), Map.of(), true));
-                        takeover.onReadEnded(load, nowNanos);
-                      }));
+      reads.add(() ->
+          store
+              .readTimings(slots)
+              .onSuccess(any -> {
+                takeover.onServices(
+                    load,
+                    new Takeover.Page(slots, List.copyOf(store.states.values()), Map.of(), true));
+                takeover.onReadEnded(load, nowNanos);
+              }));
     }
 
     @Override

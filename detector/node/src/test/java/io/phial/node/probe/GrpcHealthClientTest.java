@@ -76,11 +76,10 @@ class GrpcHealthClientTest {
     HttpServer server =
         vertx
             .createHttpServer()
-            .connectionHandler(
-                connection -> {
-                  open.add(connection);
-                  connection.closeHandler(closed -> open.remove(connection));
-                })
+            .connectionHandler(connection -> {
+              open.add(connection);
+              connection.closeHandler(closed -> open.remove(connection));
+            })
             .requestHandler(request -> gone.add(request.connection()));
     int port = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
     // On a slow machine, a call can time out before it has reached the server.

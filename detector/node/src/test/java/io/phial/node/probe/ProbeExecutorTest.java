@@ -145,19 +145,18 @@ class ProbeExecutorTest {
     RawServers.Behaviour recording = answering(request -> requests.add(request) ? OK : "");
     int other = servers.plain(recording);
     int port =
-        servers.plain(
-            socket -> {
-              String request = RawServers.readHead(socket);
-              requests.add(request);
-              String to =
-                  switch (request.split(" ", -1)[1]) {
-                    case "/path" -> "/end";
-                    case "/host" -> "//www.shop.test:" + socket.getLocalPort() + "/end";
-                    case "/port" -> "//shop.test:" + other + "/end";
-                    default -> "";
-                  };
-              RawServers.write(socket, to.isEmpty() ? OK : status(302, "Location: " + to));
-            });
+        servers.plain(socket -> {
+          String request = RawServers.readHead(socket);
+          requests.add(request);
+          String to =
+              switch (request.split(" ", -1)[1]) {
+                case "/path" -> "/end";
+                case "/host" -> "//www.shop.test:" + socket.getLocalPort() + "/end";
+                case "/port" -> "//shop.test:" + other + "/end";
+                default -> "";
+              };
+          RawServers.write(socket, to.isEmpty() ? OK : status(302, "Location: " + to));
+        });
 
     for (String change : List.of("path", "host", "port")) {
       requests.clear();

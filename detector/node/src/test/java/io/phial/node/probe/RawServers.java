@@ -115,21 +115,20 @@ final class RawServers implements Closeable {
 
   /** Starts a proxy that leads each tunnel to the same port on loopback. */
   int tunnelling(Consumer<String> onHead) throws IOException {
-    return plain(
-        caller -> {
-          String head = readHead(caller);
-          onHead.accept(head);
-          if (!head.startsWith("CONNECT")) {
-            write(caller, OK);
-            return;
-          }
-          int port = Integer.parseInt(head.split("[: ]", -1)[2]);
-          try (var site = new Socket(InetAddress.getLoopbackAddress(), port)) {
-            write(caller, "HTTP/1.1 200 Connection established\r\n\r\n");
-            run(site, from -> from.getInputStream().transferTo(caller.getOutputStream()));
-            caller.getInputStream().transferTo(site.getOutputStream());
-          }
-        });
+    return plain(caller -> {
+      String head = readHead(caller);
+      onHead.accept(head);
+      if (!head.startsWith("CONNECT")) {
+        write(caller, OK);
+        return;
+      }
+      int port = Integer.parseInt(head.split("[: ]", -1)[2]);
+      try (var site = new Socket(InetAddress.getLoopbackAddress(), port)) {
+        write(caller, "HTTP/1.1 200 Connection established\r\n\r\n");
+        run(site, from -> from.getInputStream().transferTo(caller.getOutputStream()));
+        caller.getInputStream().transferTo(site.getOutputStream());
+      }
+    });
   }
 
   /** Fills the accept queue of a port, so that the kernel drops further attempts. */
@@ -149,29 +148,27 @@ final class RawServers implements Closeable {
 
   private int serve(ServerSocket server, Behaviour behaviour) {
     open.add(server);
-    threads.execute(
-        () -> {
-          try {
-            while (true) {
-              run(server.accept(), behaviour);
-            }
-          } catch (IOException closed) {
-            // The test is over.
-          }
-        });
+    threads.execute(() -> {
+      try {
+        while (true) {
+          run(server.accept(), behaviour);
+        }
+      } catch (IOException closed) {
+        // The test is over.
+      }
+    });
     return server.getLocalPort();
   }
 
   private void run(Socket socket, Behaviour behaviour) {
     open.add(socket);
-    threads.execute(
-        () -> {
-          try (socket) {
-            behaviour.serve(socket);
-          } catch (Exception hungUp) {
-            // Callers hang up on these servers at any time.
-          }
-        });
+    threads.execute(() -> {
+      try (socket) {
+        behaviour.serve(socket);
+      } catch (Exception hungUp) {
+        // Callers hang up on these servers at any time.
+      }
+    });
   }
 
   @Override

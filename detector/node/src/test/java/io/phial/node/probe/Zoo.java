@@ -274,13 +274,10 @@ final class Zoo {
     redirect("loop", 302, "/in/start", "/", "BAD_ANSWER more than 50 redirects");
     add(
         "20-redirects",
-        answering(
-            request -> {
-              String target = request.split(" ", -1)[1];
-              return target.endsWith("x".repeat(20))
-                  ? OK
-                  : status(302, "Location: " + target + "x");
-            }),
+        answering(request -> {
+          String target = request.split(" ", -1)[1];
+          return target.endsWith("x".repeat(20)) ? OK : status(302, "Location: " + target + "x");
+        }),
         PASSES);
   }
 
@@ -394,14 +391,13 @@ final class Zoo {
     var server =
         vertx
             .createHttpServer(options)
-            .requestHandler(
-                request -> {
-                  if (request.version() == HttpVersion.HTTP_2) {
-                    handler.handle(request);
-                  } else {
-                    request.response().setStatusCode(505).end();
-                  }
-                });
+            .requestHandler(request -> {
+              if (request.version() == HttpVersion.HTTP_2) {
+                handler.handle(request);
+              } else {
+                request.response().setStatusCode(505).end();
+              }
+            });
     int port = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
     add(name, "https://shop.test:" + port, result);
   }

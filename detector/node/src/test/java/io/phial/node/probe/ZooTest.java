@@ -102,19 +102,18 @@ class ZooTest {
       // curl gives the first address half of this time.
       command.addAll(List.of("--connect-timeout", "10"));
     }
-    Zoo.NAMES.forEach(
-        (name, addresses) -> {
-          if (!addresses.isEmpty()) {
-            // Only --connect-to covers every port, and only --resolve takes several addresses.
-            boolean isOne = !addresses.contains(",");
-            String port = animal.url().replaceFirst(".*:(\\d+).*|.*", "$1");
-            if (isOne) {
-              command.addAll(List.of("--connect-to", name + "::" + addresses + ":"));
-            } else if (!port.isEmpty()) {
-              command.addAll(List.of("--resolve", name + ":" + port + ":" + addresses));
-            }
-          }
-        });
+    Zoo.NAMES.forEach((name, addresses) -> {
+      if (!addresses.isEmpty()) {
+        // Only --connect-to covers every port, and only --resolve takes several addresses.
+        boolean isOne = !addresses.contains(",");
+        String port = animal.url().replaceFirst(".*:(\\d+).*|.*", "$1");
+        if (isOne) {
+          command.addAll(List.of("--connect-to", name + "::" + addresses + ":"));
+        } else if (!port.isEmpty()) {
+          command.addAll(List.of("--resolve", name + ":" + port + ":" + addresses));
+        }
+      }
+    });
     return new ProcessBuilder(command).redirectErrorStream(true).start();
   }
 

@@ -94,11 +94,10 @@ class ClientPagesTest {
     ShardLoop shard = parts.shards.all().get(0);
     Future<Boolean> wasComplete =
         shard
-            .ask(
-                (loop, now) -> {
-                  Future<ClientsResponse> page = page(query(CLIENTS, ""));
-                  return loop.ask((again, later) -> page.isComplete());
-                })
+            .ask((loop, now) -> {
+              Future<ClientsResponse> page = page(query(CLIENTS, ""));
+              return loop.ask((again, later) -> page.isComplete());
+            })
             .compose(asked -> asked);
     assertThat(answer(wasComplete)).isFalse();
   }

@@ -43,20 +43,19 @@ class GroupsTest {
   private ClusterQueries queries(ShardsFixture parts) {
     List<PeerStatus> members =
         Stream.of("n1", "n2")
-            .map(
-                id ->
-                    new PeerStatus(
-                        ShardsFixture.node(id),
-                        1,
-                        PeerState.ALIVE,
-                        0,
-                        0,
-                        0,
-                        true,
-                        true,
-                        false,
-                        false,
-                        ""))
+            .map(id ->
+                new PeerStatus(
+                    ShardsFixture.node(id),
+                    1,
+                    PeerState.ALIVE,
+                    0,
+                    0,
+                    0,
+                    true,
+                    true,
+                    false,
+                    false,
+                    ""))
             .toList();
     return new ClusterQueries(
         vertx,

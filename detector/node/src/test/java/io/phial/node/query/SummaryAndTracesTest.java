@@ -49,20 +49,19 @@ class SummaryAndTracesTest {
   private static MembershipSource members(ShardsFixture node) {
     List<PeerStatus> all =
         Stream.of("n1", "n2", "n3")
-            .map(
-                id ->
-                    new PeerStatus(
-                        ShardsFixture.node(id),
-                        1,
-                        PeerState.ALIVE,
-                        0,
-                        0,
-                        0,
-                        true,
-                        true,
-                        false,
-                        false,
-                        "why"))
+            .map(id ->
+                new PeerStatus(
+                    ShardsFixture.node(id),
+                    1,
+                    PeerState.ALIVE,
+                    0,
+                    0,
+                    0,
+                    true,
+                    true,
+                    false,
+                    false,
+                    "why"))
             .toList();
     return ShardsFixture.members(() -> new GossipLoop.Snapshot(all, node.id.equals("n3"), true, 1));
   }

@@ -72,10 +72,8 @@ class WholeAnswersTest {
   private void join() {
     members =
         Stream.of("n1", "n2")
-            .map(
-                id ->
-                    new PeerStatus(
-                        node(id), 1, PeerState.ALIVE, 0, 0, 0, true, true, false, false, ""))
+            .map(id ->
+                new PeerStatus(node(id), 1, PeerState.ALIVE, 0, 0, 0, true, true, false, false, ""))
             .toList();
   }
 

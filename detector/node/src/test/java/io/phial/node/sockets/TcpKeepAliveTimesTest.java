@@ -47,10 +47,9 @@ class TcpKeepAliveTimesTest {
       NetServer server =
           vertx
               .createNetServer(sockets.plain(new NetServerOptions()).setHost("127.0.0.1"))
-              .connectHandler(
-                  socket ->
-                      accepted.complete(
-                          ((NetSocketInternal) socket).channelHandlerContext().channel()));
+              .connectHandler(socket ->
+                  accepted.complete(
+                      ((NetSocketInternal) socket).channelHandlerContext().channel()));
       Await.completed(server.listen());
       try (Socket client = new Socket(InetAddress.getLoopbackAddress(), server.actualPort())) {
         assertThat(client.isConnected()).isTrue();

@@ -76,39 +76,35 @@ final class BrokerConnection {
     filters.forEach(filter -> qos.put(filter, 0));
     client.closeHandler(end -> fail("the broker closed the connection"));
     client.exceptionHandler(e -> fail(describe(e)));
-    client.subscribeCompletionHandler(
-        ack -> {
-          int refused = ack.grantedQoSLevels().indexOf(SUBSCRIPTION_REFUSED);
-          if (refused >= 0) {
-            fail("the broker refused the subscription to " + filters.get(refused));
-          } else if (!closed) {
-            subscribed = true;
-            listener.onSubscribed();
-          }
-        });
-    client.publishHandler(
-        message -> {
-          if (!closed) {
-            listener.onMessage(message.topicName(), message.payload(), message.isRetain());
-          }
-        });
-    client.pingResponseHandler(
-        pong -> {
-          if (!closed) {
-            listener.onPong(++pongs);
-          }
-        });
+    client.subscribeCompletionHandler(ack -> {
+      int refused = ack.grantedQoSLevels().indexOf(SUBSCRIPTION_REFUSED);
+      if (refused >= 0) {
+        fail("the broker refused the subscription to " + filters.get(refused));
+      } else if (!closed) {
+        subscribed = true;
+        listener.onSubscribed();
+      }
+    });
+    client.publishHandler(message -> {
+      if (!closed) {
+        listener.onMessage(message.topicName(), message.payload(), message.isRetain());
+      }
+    });
+    client.pingResponseHandler(pong -> {
+      if (!closed) {
+        listener.onPong(++pongs);
+      }
+    });
     Endpoint broker = settings.address();
     outbound
         .connect(
             broker.host(),
             SILENT_TICKS_MAX * BrokerConnector.TICK_MILLIS,
             address -> connect(broker, address))
-        .compose(
-            accepted -> {
-              PacketTruncator.install(client, () -> silentTicks = 0);
-              return client.subscribe(qos);
-            })
+        .compose(accepted -> {
+          PacketTruncator.install(client, () -> silentTicks = 0);
+          return client.subscribe(qos);
+        })
         .onFailure(e -> fail(describe(e)));
   }
 

@@ -294,11 +294,10 @@ public final class BrokerConnector {
   private void request(Match device, Report report) {
     requests.incrementAndGet();
     sink.request(report)
-        .onComplete(
-            (reply, failure) -> {
-              requests.decrementAndGet();
-              onReply(device, reply);
-            });
+        .onComplete((reply, failure) -> {
+          requests.decrementAndGet();
+          onReply(device, reply);
+        });
   }
 
   private void onReply(Match device, Reply reply) {

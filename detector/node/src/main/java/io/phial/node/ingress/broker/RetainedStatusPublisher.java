@@ -95,11 +95,10 @@ final class RetainedStatusPublisher {
     unwritten.clear();
     topics
         .values()
-        .forEach(
-            topic -> {
-              topic.retainedVerdict = "";
-              topic.deliveredVerdict = "";
-            });
+        .forEach(topic -> {
+          topic.retainedVerdict = "";
+          topic.deliveredVerdict = "";
+        });
   }
 
   /** Takes note of a message and returns true if it is on one of Phial's own topics. */
@@ -178,9 +177,8 @@ final class RetainedStatusPublisher {
   private void readPage(String after, long listed, boolean whole) {
     feed.page(after, PAGE)
         .otherwise(new StatusFeed.Statuses(List.of(), false))
-        .onSuccess(
-            page ->
-                loop.runOnContext(v -> onPage(page.statuses(), listed, whole && page.isWhole())));
+        .onSuccess(page ->
+            loop.runOnContext(v -> onPage(page.statuses(), listed, whole && page.isWhole())));
   }
 
   private void onPage(List<StatusFeed.Status> page, long listed, boolean whole) {
@@ -191,12 +189,11 @@ final class RetainedStatusPublisher {
     }
     // One sweep can miss a client that is moving between nodes.
     if (whole && lastSweepWhole && viewConfirmed.getAsBoolean()) {
-      topics.forEach(
-          (key, topic) -> {
-            if (topic.seenInSweep < sweep - 1) {
-              unwritten.put(key, Optional.empty());
-            }
-          });
+      topics.forEach((key, topic) -> {
+        if (topic.seenInSweep < sweep - 1) {
+          unwritten.put(key, Optional.empty());
+        }
+      });
     }
     lastSweepWhole = whole;
     sweeping = false;

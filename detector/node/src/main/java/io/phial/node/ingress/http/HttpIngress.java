@@ -291,14 +291,13 @@ public final class HttpIngress {
       Consumer<Reply> then) {
     Context own = vertx.getOrCreateContext();
     sink.request(report, sinceNanos)
-        .onSuccess(
-            reply -> {
-              if (reply == Reply.Status.OUTDATED && report.isRetried() && repeatsLeft > 0) {
-                own.runOnContext(unused -> repeat(request, report, repeatsLeft - 1, then));
-              } else {
-                own.runOnContext(unused -> then.accept(reply));
-              }
-            });
+        .onSuccess(reply -> {
+          if (reply == Reply.Status.OUTDATED && report.isRetried() && repeatsLeft > 0) {
+            own.runOnContext(unused -> repeat(request, report, repeatsLeft - 1, then));
+          } else {
+            own.runOnContext(unused -> then.accept(reply));
+          }
+        });
   }
 
   /**
@@ -381,12 +380,11 @@ public final class HttpIngress {
     }
     Buffer[] end = {Buffer.buffer()};
     boolean[] isOver = {false};
-    request.handler(
-        chunk -> {
-          // One byte more shows that the body was too long.
-          int bytes = end[0].appendBuffer(chunk).length();
-          end[0] = end[0].getBuffer(Math.max(0, bytes - bytesMax - 1), bytes);
-        });
+    request.handler(chunk -> {
+      // One byte more shows that the body was too long.
+      int bytes = end[0].appendBuffer(chunk).length();
+      end[0] = end[0].getBuffer(Math.max(0, bytes - bytesMax - 1), bytes);
+    });
     Runnable finish =
         () -> {
           if (!isOver[0]) {
@@ -411,18 +409,16 @@ public final class HttpIngress {
                     "request body must arrive within " + BODY_MILLIS_MAX / 1_000 + " s");
               }
             });
-    request.endHandler(
-        ended -> {
-          vertx.cancelTimer(timer);
-          finish.run();
-        });
+    request.endHandler(ended -> {
+      vertx.cancelTimer(timer);
+      finish.run();
+    });
     // The connection is gone, so no response is possible.
-    request.exceptionHandler(
-        failure -> {
-          vertx.cancelTimer(timer);
-          // A complete body may still be queued, if the request waited for its token check.
-          isOver[0] |= !(failure instanceof HttpClosedException);
-        });
+    request.exceptionHandler(failure -> {
+      vertx.cancelTimer(timer);
+      // A complete body may still be queued, if the request waited for its token check.
+      isOver[0] |= !(failure instanceof HttpClosedException);
+    });
   }
 
   private static String address(HttpServerRequest request) {

@@ -460,11 +460,10 @@ final class MqttConnection extends RequestReplyConnection {
 
   @Override
   public void replaced() {
-    later(
-        () -> {
-          reportClosed(Cause.REDIRECTED);
-          end(Disconnect.SESSION_TAKEN_OVER);
-        });
+    later(() -> {
+      reportClosed(Cause.REDIRECTED);
+      end(Disconnect.SESSION_TAKEN_OVER);
+    });
   }
 
   /** Redirects the client without a verdict because this node is leaving. */

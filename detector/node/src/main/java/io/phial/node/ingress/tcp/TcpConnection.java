@@ -272,12 +272,11 @@ final class TcpConnection extends ClientConnection
 
   @Override
   public void recovered() {
-    later(
-        () -> {
-          if (!ended && spec != null && spec.anonymous()) {
-            mayRegister("");
-          }
-        });
+    later(() -> {
+      if (!ended && spec != null && spec.anonymous()) {
+        mayRegister("");
+      }
+    });
   }
 
   /** Sends the effective interval, unless it is unchanged and the client just declared it. */

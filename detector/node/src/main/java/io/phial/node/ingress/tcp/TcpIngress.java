@@ -55,13 +55,12 @@ public final class TcpIngress extends ConnectionIngress<TcpIngressOptions, TcpCo
    * @param others other nodes; may be empty
    */
   public void drain(AlternativeEndpoints others) {
-    onLoop(
-        () -> {
-          int turn = 0;
-          for (TcpConnection connection : connections().all()) {
-            connection.move(others, turn++);
-          }
-        });
+    onLoop(() -> {
+      int turn = 0;
+      for (TcpConnection connection : connections().all()) {
+        connection.move(others, turn++);
+      }
+    });
   }
 
   /** Closes the ports and all connections. The clients are dropped without a verdict. */
@@ -91,12 +90,11 @@ public final class TcpIngress extends ConnectionIngress<TcpIngressOptions, TcpCo
     var unused =
         channel
             .writeAndFlush(ByteBufUtil.writeAscii(channel.alloc(), TOO_MANY))
-            .addListener(
-                sent -> {
-                  if (!sent.isSuccess()) {
-                    counters().unsent.increment();
-                  }
-                })
+            .addListener(sent -> {
+              if (!sent.isSuccess()) {
+                counters().unsent.increment();
+              }
+            })
             .addListener(ChannelFutureListener.CLOSE);
   }
 

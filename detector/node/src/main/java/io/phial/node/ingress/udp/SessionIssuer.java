@@ -88,14 +88,13 @@ public final class SessionIssuer {
     ClientSpec spec =
         declared.withSession(0, profiles.intervalMillis(declared.intervalNanos()) * MILLI);
     return sink.request(new Report.Register(spec, new Caller(address)))
-        .map(
-            reply ->
-                new Outcome(
-                    reply instanceof Reply.Applied applied
-                        ? welcome(hello, spec, applied, secret)
-                            .withQuietMillisMax(profiles.quietMillisMax(spec.profile()))
-                        : refusal(hello, reply),
-                    reply.equals(Reply.Refused.IS_JOB)));
+        .map(reply ->
+            new Outcome(
+                reply instanceof Reply.Applied applied
+                    ? welcome(hello, spec, applied, secret)
+                        .withQuietMillisMax(profiles.quietMillisMax(spec.profile()))
+                    : refusal(hello, reply),
+                reply.equals(Reply.Refused.IS_JOB)));
   }
 
   private static Refused refusal(Hello hello, Reply reply) {

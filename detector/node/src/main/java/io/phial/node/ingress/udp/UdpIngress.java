@@ -73,14 +73,13 @@ public final class UdpIngress {
                 before -> open(loop, new InetSocketAddress(options.host(), port), shared));
       }
       return opened
-          .<Void>map(
-              all -> {
-                if (shared) {
-                  // Steer each datagram to the event loop that runs its client's shard.
-                  sockets.get(0).port().forEach(one -> one.steer(Slots.COUNT - 1, used.size()));
-                }
-                return null;
-              })
+          .<Void>map(all -> {
+            if (shared) {
+              // Steer each datagram to the event loop that runs its client's shard.
+              sockets.get(0).port().forEach(one -> one.steer(Slots.COUNT - 1, used.size()));
+            }
+            return null;
+          })
           .recover(e -> stop().transform(stopped -> Future.failedFuture(e)));
     } catch (IOException e) {
       return Future.failedFuture(e);
@@ -107,13 +106,12 @@ public final class UdpIngress {
             options.receiveBufferBytes(),
             options.unsentBytesMax());
     return DatagramPort.open(loop, wanted, socket)
-        .map(
-            opened -> {
-              socket.bound(opened);
-              port = opened.port();
-              sockets.add(socket);
-              return null;
-            });
+        .map(opened -> {
+          socket.bound(opened);
+          port = opened.port();
+          sockets.add(socket);
+          return null;
+        });
   }
 
   /** Creates the handler of one socket. The simulator has a socket of its own. */

@@ -194,17 +194,15 @@ final class UpgradeHandler extends NettyConnection {
     var done =
         new WebSocketServerHandshaker13(null, SUBPROTOCOL, limits).handshake(channel(), request);
     ingress.opening(1);
-    done.addListener(
-        sent ->
-            dispatch(
-                () -> {
-                  ingress.opening(-1);
-                  if (sent.isSuccess()) {
-                    onUpgraded(claim);
-                  } else {
-                    reset();
-                  }
-                }));
+    done.addListener(sent ->
+        dispatch(() -> {
+          ingress.opening(-1);
+          if (sent.isSuccess()) {
+            onUpgraded(claim);
+          } else {
+            reset();
+          }
+        }));
   }
 
   private void onUpgraded(WebSocketConnection.Claim claim) {

@@ -301,11 +301,10 @@ final class WebSocketConnection extends ClientConnection {
 
   @Override
   public void replaced() {
-    later(
-        () -> {
-          reportClosed(Cause.REDIRECTED);
-          close(TAKEN_OVER, "another connection has the id " + claim.spec().id());
-        });
+    later(() -> {
+      reportClosed(Cause.REDIRECTED);
+      close(TAKEN_OVER, "another connection has the id " + claim.spec().id());
+    });
   }
 
   /**

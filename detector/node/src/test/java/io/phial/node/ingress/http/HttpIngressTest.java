@@ -67,14 +67,13 @@ class HttpIngressTest {
           "PUT /v1/clients/slow/beat HTTP/1.1\r\nhost: localhost\r\ncontent-length: 9\r\n\r\n";
       out.write(head.getBytes(StandardCharsets.US_ASCII));
       CompletableFuture<String> answer =
-          CompletableFuture.supplyAsync(
-              () -> {
-                try {
-                  return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-                } catch (IOException e) {
-                  throw new UncheckedIOException(e);
-                }
-              });
+          CompletableFuture.supplyAsync(() -> {
+            try {
+              return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          });
       // Stop sending well before the timeout. A late byte would cause a reset and lose the
       // response.
       for (int i = 0; i < 4 && !answer.isDone(); i++) {

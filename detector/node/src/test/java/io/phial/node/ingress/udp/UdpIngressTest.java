@@ -298,14 +298,13 @@ class UdpIngressTest {
       Context one = nativeVertx.getOrCreateContext();
       Await.completed(small.start(List.of(one)));
       assertThat(own.get("phial_ingress_unread").functionCounter().count()).isZero();
-      one.runOnContext(
-          unused -> {
-            try {
-              busy.await();
-            } catch (InterruptedException e) {
-              Thread.currentThread().interrupt();
-            }
-          });
+      one.runOnContext(unused -> {
+        try {
+          busy.await();
+        } catch (InterruptedException e) {
+          Thread.currentThread().interrupt();
+        }
+      });
       byte[] beat = BeatCodec.beat(KEY, SESSION, 1);
       for (int i = 0; i < 500; i++) {
         socket.send(
@@ -360,12 +359,11 @@ class UdpIngressTest {
       var large =
           new DatagramPacket(new byte[60_000], 60_000, socket.getLocalAddress(), full.port());
       // On the socket's own loop, so that nothing is read meanwhile.
-      own.runOnContext(
-          v -> {
-            for (int i = 0; i < 20; i++) {
-              assertThatCode(() -> socket.send(large)).doesNotThrowAnyException();
-            }
-          });
+      own.runOnContext(v -> {
+        for (int i = 0; i < 20; i++) {
+          assertThatCode(() -> socket.send(large)).doesNotThrowAnyException();
+        }
+      });
       Await.isTrue(() -> sink.hasDropped);
     } finally {
       Await.completed(full.stop());

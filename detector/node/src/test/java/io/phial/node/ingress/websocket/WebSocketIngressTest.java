@@ -85,12 +85,11 @@ class WebSocketIngressTest {
     connect("id=page&interval=100ms");
     Await.isTrue(() -> sink.beats.get() >= 1);
     sink.listeners.get(0).interval(sink.specs.get(0), 3_600_000);
-    Await.isTrue(
-        () -> {
-          int before = sink.beats.get();
-          java.util.concurrent.locks.LockSupport.parkNanos(500_000_000L);
-          return sink.beats.get() == before;
-        });
+    Await.isTrue(() -> {
+      int before = sink.beats.get();
+      java.util.concurrent.locks.LockSupport.parkNanos(500_000_000L);
+      return sink.beats.get() == before;
+    });
   }
 
   @Test
