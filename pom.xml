@@ -128,7 +128,7 @@
     <generated.sources>.*/generated-.*</generated.sources>
     <!-- Frameworks fill the excluded fields. Tests may pass null on purpose, so they are left out. -->
     <nullaway.arg>-XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.*,org.openjdk.jmh.annotations.Param</nullaway.arg>
-    <errorprone.arg>-Xplugin:ErrorProne -XepExcludedPaths:${errorprone.excluded} -Xep:ArrayRecordComponent:OFF -Xep:DefaultLocale:ERROR ${nullaway.arg}</errorprone.arg>
+    <errorprone.arg>-Xplugin:ErrorProne -XepExcludedPaths:${errorprone.excluded} -Xep:ArrayRecordComponent:OFF -Xep:InlineFormatString:OFF -Xep:DefaultLocale:ERROR ${nullaway.arg}</errorprone.arg>
     <surefire.jvm/>
     <!-- Short tests do not repay the optimising compiler. With a small metaspace, loading classes causes full collections. -->
     <tests.jvm>${jvm.opens} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -Djava.util.concurrent.ForkJoinPool.common.parallelism=2</tests.jvm>

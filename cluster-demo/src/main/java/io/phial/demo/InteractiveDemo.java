@@ -95,6 +95,7 @@ final class InteractiveDemo {
    * Opens an address in the user's browser. AWT could do it, but is slow to load and may be absent.
    * Does nothing without a desktop, or when a script rather than a person runs the demo.
    */
+  @SuppressWarnings("SystemConsoleNull") // Java 25 again returns null without a terminal.
   private static void openBrowser(String url) {
     Predicate<String> isSet = variable -> !System.getenv().getOrDefault(variable, "").isEmpty();
     boolean mac = System.getProperty("os.name").startsWith("Mac");

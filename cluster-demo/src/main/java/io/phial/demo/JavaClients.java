@@ -59,7 +59,7 @@ final class JavaClients {
     Stream.of(addresses.split(",", -1)).map(Endpoint::parse).forEach(nodes::add);
     for (String id : ids.toList()) {
       Phial.Builder client = Phial.builder().id(id).nodes(List.copyOf(nodes));
-      var unused = client.transport(transport).interval(interval).connect();
+      var _ = client.transport(transport).interval(interval).connect();
       Collections.rotate(nodes, -1);
       Thread.sleep(CONNECT_GAP_MILLIS);
     }

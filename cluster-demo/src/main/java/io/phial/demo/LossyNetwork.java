@@ -64,7 +64,7 @@ final class LossyNetwork implements AutoCloseable {
           }
         };
     socket.pipeline().addLast(handler);
-    var unused = loop.register(socket);
+    var _ = loop.register(socket);
     return socket;
   }
 
@@ -79,7 +79,7 @@ final class LossyNetwork implements AutoCloseable {
   }
 
   private static void write(Channel socket, DatagramPacket packet) {
-    var unused = socket.writeAndFlush(packet); // a failure is one more lost datagram
+    var _ = socket.writeAndFlush(packet); // a failure is one more lost datagram
   }
 
   /** Runs the delivery of a datagram after the link's delay, or never. */
@@ -91,7 +91,7 @@ final class LossyNetwork implements AutoCloseable {
       overflowed.incrementAndGet();
     } else {
       inFlight++;
-      var unused = loop.schedule(() -> deliver(delivery), delayNanos, TimeUnit.NANOSECONDS);
+      var _ = loop.schedule(() -> deliver(delivery), delayNanos, TimeUnit.NANOSECONDS);
     }
   }
 
@@ -103,12 +103,12 @@ final class LossyNetwork implements AutoCloseable {
 
   /** Runs a task again and again, with this pause. */
   void every(long millis, Runnable task) {
-    var unused = loop.scheduleWithFixedDelay(task, millis, millis, TimeUnit.MILLISECONDS);
+    var _ = loop.scheduleWithFixedDelay(task, millis, millis, TimeUnit.MILLISECONDS);
   }
 
   /** Closes all sockets and drops the datagrams in flight. */
   @Override
   public void close() {
-    var unused = loop.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly();
+    var _ = loop.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly();
   }
 }

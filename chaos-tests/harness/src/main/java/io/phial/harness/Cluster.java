@@ -414,7 +414,7 @@ public final class Cluster implements AutoCloseable {
     }
     timeline.add(fault);
     cause.run();
-    var unused = healer.schedule(() -> heal(fault), timeToLive.toMillis(), TimeUnit.MILLISECONDS);
+    var _ = healer.schedule(() -> heal(fault), timeToLive.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private void heal(Fault fault) {

@@ -219,7 +219,8 @@ final class AvailabilityRules {
   private static long covered(List<Period> periods, Period window) {
     long millis = 0;
     long countedMillis = window.fromMillis();
-    for (Period it : periods.stream().sorted(Comparator.comparing(Period::fromMillis)).toList()) {
+    for (Period it :
+        periods.stream().sorted(Comparator.comparingLong(Period::fromMillis)).toList()) {
       long untilMillis = Math.min(it.untilMillis(), window.untilMillis());
       millis += Math.max(0, untilMillis - Math.max(countedMillis, it.fromMillis()));
       countedMillis = Math.max(countedMillis, untilMillis);

@@ -484,7 +484,7 @@ public final class History {
   }
 
   synchronized void begin(String id, Act act) {
-    acts.computeIfAbsent(id, unused -> new ArrayList<>()).add(act);
+    acts.computeIfAbsent(id, _ -> new ArrayList<>()).add(act);
     if (act.action() == Action.GROUP) {
       groups.add(id);
     }
@@ -492,7 +492,7 @@ public final class History {
 
   /** Records that a node has ended a client's connection. */
   synchronized void sentAway(String id, long atMillis) {
-    sentAwayMillis.computeIfAbsent(id, unused -> new ArrayList<>()).add(atMillis);
+    sentAwayMillis.computeIfAbsent(id, _ -> new ArrayList<>()).add(atMillis);
   }
 
   synchronized List<Long> sentAwayMillis(String id) {
@@ -500,11 +500,11 @@ public final class History {
   }
 
   synchronized void add(String id, Site.Call call) {
-    calls.computeIfAbsent(id, unused -> new ArrayList<>()).add(call);
+    calls.computeIfAbsent(id, _ -> new ArrayList<>()).add(call);
   }
 
   synchronized void add(String id, Beat beat) {
-    beats.computeIfAbsent(id, unused -> new ArrayList<>()).add(beat);
+    beats.computeIfAbsent(id, _ -> new ArrayList<>()).add(beat);
   }
 
   /** Gives the client's latest act its outcome. */

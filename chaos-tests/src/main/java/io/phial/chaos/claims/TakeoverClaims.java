@@ -166,7 +166,7 @@ class TakeoverClaims extends ClusterSuite {
     byte[] will = Mqtt.string("will/" + id);
     send(socket, 0x10, Mqtt.string("MQTT"), header, Mqtt.string(id), will, Mqtt.string("Offline"));
     Runnable publish = () -> send(socket, 0x30, Mqtt.string("beat/" + id), "21.5".getBytes(UTF_8));
-    var unused = timer.scheduleAtFixedRate(publish, 10L * number, 1_000, TimeUnit.MILLISECONDS);
+    var _ = timer.scheduleAtFixedRate(publish, 10L * number, 1_000, TimeUnit.MILLISECONDS);
     return socket;
   }
 

@@ -21,6 +21,7 @@ final class ClientTimingWheel {
     /** Runs once when the scheduled time has passed. May schedule or cancel any entry. */
     void wake(long nowNanos, long lateNanos) {}
 
+    @SuppressWarnings("ReferenceEquality") // A link to itself marks an entry outside the wheel.
     final boolean isScheduled() {
       return next != this;
     }

@@ -119,12 +119,12 @@ final class ConnectedClient extends Fleet.Client {
     Bootstrap bootstrap = new Bootstrap().group(fleet.loop).channel(NioSocketChannel.class);
     ChannelFuture opening = bootstrap.handler(new Setup(tls)).connect(to, from);
     // If no socket can be created, the listener runs on another thread.
-    var unused = opening.addListener(done -> fleet.loop.execute(() -> onConnected(opening)));
+    var _ = opening.addListener(done -> fleet.loop.execute(() -> onConnected(opening)));
   }
 
   private void onConnected(ChannelFuture opening) {
     if (opening.isSuccess()) {
-      var unused = opening.channel().closeFuture().addListener(closed -> onEnd(true));
+      var _ = opening.channel().closeFuture().addListener(closed -> onEnd(true));
     } else {
       onEnd(false);
     }
@@ -178,13 +178,13 @@ final class ConnectedClient extends Fleet.Client {
 
   private void send(Object message) {
     if (channel != null) {
-      var unused = channel.writeAndFlush(message, channel.voidPromise());
+      var _ = channel.writeAndFlush(message, channel.voidPromise());
     }
   }
 
   private void disconnect() {
     if (channel != null) {
-      var unused = channel.close();
+      var _ = channel.close();
     }
   }
 
@@ -281,7 +281,7 @@ final class ConnectedClient extends Fleet.Client {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      var unused = context.channel().close();
+      var _ = context.channel().close();
     }
   }
 

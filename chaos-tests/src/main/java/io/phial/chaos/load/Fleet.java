@@ -90,7 +90,7 @@ final class Fleet implements AutoCloseable {
   /** Starts the clients in the background. */
   Fleet start() {
     addresses.resolve();
-    var unused = lookups.scheduleWithFixedDelay(addresses::resolve, 1, 1, TimeUnit.SECONDS);
+    var _ = lookups.scheduleWithFixedDelay(addresses::resolve, 1, 1, TimeUnit.SECONDS);
     IntFunction<Client> starter =
         options.protocol == FleetOptions.Protocol.UDP
             ? new UdpClients(this)::start
@@ -102,7 +102,7 @@ final class Fleet implements AutoCloseable {
 
   /** Runs a task on the event loop after a delay. Only {@code execute} logs a task's failure. */
   void later(long nanos, Runnable task) {
-    var unused = loop.schedule(() -> loop.execute(task), nanos, TimeUnit.NANOSECONDS);
+    var _ = loop.schedule(() -> loop.execute(task), nanos, TimeUnit.NANOSECONDS);
   }
 
   private void turn(IntFunction<Client> starter) {

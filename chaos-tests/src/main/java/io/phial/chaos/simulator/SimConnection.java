@@ -133,7 +133,7 @@ final class SimConnection implements ConnectionListener {
   private ReportSink.Connection open() {
     ReportSink.Connection connection = routing.connection(this);
     routed = connection;
-    var unused = connection.declare(spec);
+    var _ = connection.declare(spec);
     return connection;
   }
 
@@ -233,7 +233,7 @@ final class SimConnection implements ConnectionListener {
 
   private void end(Cause cause) {
     if (!hasEnded && routed != null) {
-      var unused = routed.request(from -> new Report.Closed(from, cause));
+      var _ = routed.request(from -> new Report.Closed(from, cause));
     }
     reset();
   }

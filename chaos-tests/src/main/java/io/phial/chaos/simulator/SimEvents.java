@@ -24,7 +24,7 @@ final class SimEvents {
   SimEvents(SimProcess process, SlotOwners slots) {
     this.process = process;
     service = new EventService(process.replicatedStore, process::gossip, slots, CAPACITY);
-    var unused = service.journal().subscribe(this::readOn);
+    var _ = service.journal().subscribe(this::readOn);
   }
 
   /** Returns the events about clients, in the order in which this node serves them. */

@@ -56,7 +56,7 @@ final class Engine {
     FileChannel file =
         FileChannel.open(
             Path.of("target/containers.lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-    var unused = file.lock();
+    var _ = file.lock();
     return file;
   }
 

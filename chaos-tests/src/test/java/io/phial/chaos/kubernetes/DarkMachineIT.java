@@ -291,7 +291,7 @@ class DarkMachineIT {
     int before = actions().size();
     AtomicInteger failed = new AtomicInteger();
     var clients = Executors.newScheduledThreadPool(16);
-    var unused =
+    var _ =
         clients.scheduleAtFixedRate(
             () -> clients.execute(() -> connect(failed)), 0, 100, TimeUnit.MILLISECONDS);
     try {

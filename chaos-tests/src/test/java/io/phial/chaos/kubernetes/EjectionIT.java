@@ -77,7 +77,7 @@ class EjectionIT {
     Traffic(String service) throws Exception {
       int port = cluster.get("-n shop service/" + service).at("/spec/ports/0/nodePort").asInt();
       var address = new InetSocketAddress(cluster.address(cluster.machines().get(0)), port);
-      var unused =
+      var _ =
           threads.scheduleAtFixedRate(
               () -> threads.execute(() -> send(address)), 0, 50, TimeUnit.MILLISECONDS);
     }

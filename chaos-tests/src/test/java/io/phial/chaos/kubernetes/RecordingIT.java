@@ -80,7 +80,7 @@ class RecordingIT {
       for (String kind : List.of("pods", "jobs", "nodes")) {
         watch(kind);
       }
-      var unused = threads.scheduleWithFixedDelay(this::poll, 0, 250, TimeUnit.MILLISECONDS);
+      var _ = threads.scheduleWithFixedDelay(this::poll, 0, 250, TimeUnit.MILLISECONDS);
       play(machine);
     } finally {
       watches.forEach(Process::destroy);
@@ -174,7 +174,7 @@ class RecordingIT {
   private void watch(String kind) throws IOException {
     Process process = cluster.start("-n shop get -w -o json --output-watch-events " + kind);
     watches.add(process);
-    var unused =
+    var _ =
         threads.submit(() -> {
           JSON.readerFor(JsonNode.class)
               .<JsonNode>readValues(process.getInputStream())

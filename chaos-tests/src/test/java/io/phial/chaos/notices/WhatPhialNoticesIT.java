@@ -285,6 +285,7 @@ class WhatPhialNoticesIT {
     }
   }
 
+  @SuppressWarnings("AnnotateFormatMethod") // The annotation would be one more dependency.
   private static List<String> words(String format, Object... values) {
     return Arrays.asList(String.format(Locale.ROOT, format, values).strip().split(" "));
   }

@@ -123,7 +123,7 @@ class SimTest {
     added.forEach(i -> cluster.time.later(i * 7919L % 100, () -> ran.add(i)));
     cluster.run(1);
     assertThat(ran)
-        .isEqualTo(added.stream().sorted(Comparator.comparing(i -> i * 7919L % 100)).toList());
+        .isEqualTo(added.stream().sorted(Comparator.comparingLong(i -> i * 7919L % 100)).toList());
   }
 
   /** A seed node must not send hundreds of rows to every joining node at the same time. */

@@ -233,7 +233,7 @@ final class Agent implements AutoCloseable {
     // This follows the first check, so a program that is up already is never listed as starting.
     Runnable tell = () -> guarded(() -> failures.tell(reporter.now(), System.nanoTime()));
     watcher.execute(() -> {
-      var unused = teller.scheduleWithFixedDelay(tell, 0, 1, TimeUnit.SECONDS);
+      var _ = teller.scheduleWithFixedDelay(tell, 0, 1, TimeUnit.SECONDS);
     });
   }
 
@@ -255,8 +255,7 @@ final class Agent implements AutoCloseable {
     // A machine is alive as long as its agent runs.
     guarded(config.id().startsWith(ClientIds.MACHINES) ? () -> reporter.push("") : reporter::look);
     if (reporter.isExitWaiting()) {
-      var unused =
-          watcher.schedule(this::glance, config.exitWait().toNanos(), TimeUnit.NANOSECONDS);
+      var _ = watcher.schedule(this::glance, config.exitWait().toNanos(), TimeUnit.NANOSECONDS);
     }
     guarded(this::tellProblem);
   }

@@ -62,13 +62,15 @@ public final class AgentMain {
     try {
       config = AgentConfig.load(flags, environment);
     } catch (AgentConfig.Refused e) {
-      while (inPod) {
+      if (!inPod) {
+        e.problems().forEach(err::println);
+        return MISUSED;
+      }
+      while (true) {
         // It never closes its port, because that may answer a readiness probe.
         MisconfiguredAgent.stay(
             e.problems(), e.rest(), err, e.rest().ejects() ? Long.MAX_VALUE : AGAIN_MILLIS);
       }
-      e.problems().forEach(err::println);
-      return MISUSED;
     }
     Agent agent = null;
     while (agent == null) {

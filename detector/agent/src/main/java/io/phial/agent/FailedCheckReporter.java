@@ -46,7 +46,7 @@ final class FailedCheckReporter {
   void cancelStart(LivenessReporter.Status now, long nowNanos) {
     FailedCheck check = check(now, nowNanos);
     if (now.leaving() && check != null && check.state() == State.STARTING) {
-      var unused = send.test(new FailedCheck(State.CANCELLED, 0, "stopped while starting"));
+      var _ = send.test(new FailedCheck(State.CANCELLED, 0, "stopped while starting"));
     }
   }
 

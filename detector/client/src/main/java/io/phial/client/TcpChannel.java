@@ -15,6 +15,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** A client's TCP connection, with or without TLS. */
+@SuppressWarnings("ReferenceEquality") // A socket is known by its identity.
 final class TcpChannel extends ClientChannel implements TcpActions {
   private static final int UNSENT_BYTES_MAX = 4_096;
 

@@ -64,7 +64,7 @@ final class LocalMember implements Membership {
       LocalMember member = new LocalMember(options, new Joiner(options, result::isDone).join());
       new Thread(member::serve, "phial-membership-handlers").start();
       if (!result.complete(member)) {
-        var unused = member.close();
+        var _ = member.close();
       }
     } catch (Throwable e) {
       result.completeExceptionally(explain(e));
@@ -237,7 +237,7 @@ final class LocalMember implements Membership {
     if (members().stream().noneMatch(Member::isLive)) {
       problems.add("no key has an owner, because no member in reach passes its health check");
     }
-    return problems;
+    return List.copyOf(problems);
   }
 
   private static String some(List<String> ids) {

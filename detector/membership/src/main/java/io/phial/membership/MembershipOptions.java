@@ -69,7 +69,7 @@ public final class MembershipOptions {
    * ({@code networkaddress.cache.ttl}). Put an IPv6 address in brackets.
    */
   public MembershipOptions addSeed(String seed) {
-    var unused = parse("seed", seed);
+    var _ = parse("seed", seed);
     seeds.add(seed);
     return this;
   }
@@ -239,7 +239,7 @@ public final class MembershipOptions {
    * listens on all addresses.
    */
   public MembershipOptions setAdvertisedAddress(String value) {
-    var unused = parse("advertised address", value);
+    var _ = parse("advertised address", value);
     advertisedAddress = value;
     return this;
   }

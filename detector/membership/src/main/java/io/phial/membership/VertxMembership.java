@@ -37,7 +37,7 @@ public final class VertxMembership extends VerticleBase {
             options.checkedCopy().setExecutor(task -> caller.runOnContext(v -> task.run())));
     // A future of the caller's context would never complete if Vert.x closed meanwhile.
     Promise<Membership> result = Promise.promise();
-    var unused =
+    var _ =
         link.joined.whenComplete((member, failure) -> {
           try {
             caller.runOnContext(v -> result.complete(member, failure));

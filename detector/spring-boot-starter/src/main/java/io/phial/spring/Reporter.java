@@ -162,7 +162,7 @@ final class Reporter {
             LOG.info("In contact with Phial at " + property);
           }
         };
-    var unused = thread.scheduleWithFixedDelay(logChange, 5, 5, TimeUnit.SECONDS);
+    var _ = thread.scheduleWithFixedDelay(logChange, 5, 5, TimeUnit.SECONDS);
   }
 
   /** Returns null if the starter is off. */

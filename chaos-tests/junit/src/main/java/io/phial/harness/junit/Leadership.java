@@ -59,7 +59,7 @@ final class Leadership {
         }
       }
     }
-    return problems;
+    return List.copyOf(problems);
   }
 
   private static boolean beganBeforeEnd(Term one, Term other) {

@@ -43,6 +43,7 @@ final class QosReport {
         + format(" %11.1f %12.1f\n", s.detectionWorstMs(), s.mistakeDurationMeanMs());
   }
 
+  @SuppressWarnings("AnnotateFormatMethod") // The annotation would be one more dependency.
   static String format(String format, Object... values) {
     return String.format(Locale.ROOT, format, values);
   }

@@ -89,7 +89,7 @@ enum ClientFraming {
       };
     }
 
-    /** A short text frame with a mask of zeros. */
+    // A short text frame with a mask of zeros.
     private String frame(String text) {
       return "\201" + (char) (0x80 | text.length()) + "\0\0\0\0" + text;
     }

@@ -50,7 +50,7 @@ record HttpOperatorApi(NodeProcesses nodes, Backend backend) implements Operator
           case PING -> "POST";
           default -> "PUT";
         };
-    var unused =
+    var _ =
         nodes
             .send(nodes.all().get(node), method, path)
             .handle((response, failure) -> failure == null ? read(call, response) : of(failure))

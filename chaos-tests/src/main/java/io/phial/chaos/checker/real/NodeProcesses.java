@@ -272,7 +272,7 @@ final class NodeProcesses {
 
   /** Unlike the other methods, this does not block. Only a successful answer is passed on. */
   void askSoon(Member node, String path, Consumer<JsonNode> onAnswer) {
-    var unused =
+    var _ =
         http.sendAsync(request(node, path), BodyHandlers.ofString())
             .thenAccept(response -> {
               try {

@@ -161,7 +161,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
     loop.exceptionHandler(e -> history.couldNotCheck("a client failed: " + e));
     ScriptRunner run =
         new ScriptRunner(script, this, history, () -> chores.add(() -> isOver = true));
-    loop.runOnContext(unused -> {
+    loop.runOnContext(_ -> {
       watchForStalls(new StallWatch(history::couldNotCheck));
       run.start();
     });
@@ -205,9 +205,9 @@ final class ProcessBackend implements Backend, AutoCloseable {
   @Override
   public void later(long millis, Runnable task) {
     if (millis == 0) {
-      loop.runOnContext(unused -> task.run());
+      loop.runOnContext(_ -> task.run());
     } else {
-      vertx.setTimer(millis, unused -> task.run());
+      vertx.setTimer(millis, _ -> task.run());
     }
   }
 

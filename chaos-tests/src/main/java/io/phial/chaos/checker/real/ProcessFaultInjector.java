@@ -62,7 +62,7 @@ final class ProcessFaultInjector implements FaultInjector {
     backend.meanwhile(() -> {
       Optional<ProcessHandle> process = toEnd(node);
       process.ifPresent(ProcessHandle::destroy);
-      var unused =
+      var _ =
           process
               .map(ProcessHandle::onExit)
               .orElse(CompletableFuture.completedFuture(null))

@@ -61,7 +61,7 @@ final class SiteServer implements Backend.Sites, AutoCloseable {
         site.options(url).entrySet().stream()
             .map(Object::toString)
             .collect(Collectors.joining("&"));
-    var unused =
+    var _ =
         nodes
             .send(nodes.all().get(node), "PUT", "/v1/expectations/" + site.id() + "?" + query)
             .handle((response, failure) -> failure == null && response.statusCode() == 200)

@@ -16,7 +16,7 @@ class DetectorPropertyTest {
   private static final long DAY = 86_400 * SECOND;
 
   /** Gaps of every sort: regular, none, random, many intervals, a day. */
-  private enum Gaps {
+  enum Gaps {
     CONSTANT,
     ZERO,
     RANDOM,

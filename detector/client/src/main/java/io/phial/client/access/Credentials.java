@@ -95,7 +95,7 @@ public final class Credentials {
   public void useUntil(CompletableFuture<?> end) {
     if (token != null) {
       token.addUsers(1);
-      var unused = end.whenComplete((result, failure) -> token.addUsers(-1));
+      var _ = end.whenComplete((result, failure) -> token.addUsers(-1));
     }
   }
 

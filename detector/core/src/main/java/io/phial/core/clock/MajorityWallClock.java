@@ -98,7 +98,8 @@ public final class MajorityWallClock {
         one -> all.stream().filter(it -> !isApart(it, one.millis(nowNanos), nowNanos)).count();
     Reading best =
         Collections.max(
-            all, Comparator.comparing(votes).thenComparing(it -> nowNanos - it.steadySinceNanos));
+            all,
+            Comparator.comparing(votes).thenComparingLong(it -> nowNanos - it.steadySinceNanos));
     Reading before = agreed;
     if (readings.isEmpty()) {
       agreed = null;

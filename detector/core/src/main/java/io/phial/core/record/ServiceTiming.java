@@ -178,7 +178,7 @@ public record ServiceTiming(
                 in.get() != 0,
                 WirePrimitives.readBytes(in)));
       }
-      return timings;
+      return List.copyOf(timings);
     } catch (BufferUnderflowException | MalformedFrameException e) {
       return List.of();
     }

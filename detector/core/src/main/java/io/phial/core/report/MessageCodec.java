@@ -128,70 +128,71 @@ public final class MessageCodec {
   }
 
   private static void write(Report report, ByteBuffer out) {
-    if (report instanceof Report.Beat beat) {
-      writeBytes(beat.payload(), head(BEAT, beat, out));
-    } else if (report instanceof Report.DeclaredBeat beat) {
-      write(beat.caller(), head(DECLARED_BEAT, beat, out));
-      writeString(beat.protocol(), out);
-      writeBytes(beat.payload(), out);
-      writeNumber(beat.quietMillis(), out);
-    } else if (report instanceof Report.Run run) {
-      write(run.caller(), head(RUN, run, out));
-      writeNumber(STEPS.indexOf(run.step()), out);
-      writeNumber(run.exitCode(), out);
-      writeBytes(run.payload(), out);
-      writeString(run.reason(), out);
-    } else if (report instanceof Report.Open open) {
-      ClientSpecCodec.write(open.spec(), head(OPEN, open, out));
-      write(open.details().caller(), out);
-      writeString(open.details().protocol(), out);
-      write(open.details().isKeepAlive(), out);
-      writeNumber(open.openNanos(), out);
-      write(open.isRepeat(), out);
-    } else if (report instanceof Report.Register register) {
-      write(register.caller(), head(REGISTER, register, out));
-    } else if (report instanceof Report.Payload payload) {
-      writeBytes(payload.payload(), head(PAYLOAD, payload, out));
-    } else if (report instanceof Report.Interval interval) {
-      writeNumber(interval.millis(), head(INTERVAL, interval, out));
-    } else if (report instanceof Report.Quiet quiet) {
-      writeNumber(quiet.millis(), head(QUIET, quiet, out));
-    } else if (report instanceof Report.Shed shed) {
-      writeNumber(INPUTS.indexOf(shed.input()), out.put((byte) SHED));
-      writeNumber(shed.agoNanos(), out);
-      writeNumber(shed.waitNanos(), out);
-      writeNumber(shed.ids().size(), out);
-      shed.ids().forEach(id -> writeString(id, out));
-    } else if (report instanceof Closed closed) {
-      writeNumber(CAUSES.indexOf(closed.cause()), head(CLOSED, closed, out));
-    } else if (report instanceof Report.Goodbye goodbye) {
-      writeString(
-          goodbye.reason(), head(goodbye.isRetirement() ? RETIREMENT : GOODBYE, goodbye, out));
-    } else if (report instanceof Report.Failure failure) {
-      writeString(failure.reason(), head(FAILURE, failure, out));
-    } else if (report instanceof Report.ProbeFailed probe) {
-      write(probe.caller(), head(AGENT_CHECK_FAILED, probe, out));
-      writeNumber(STATES.indexOf(probe.check().state()), out);
-      writeNumber(probe.check().waitMillis(), out);
-      writeString(probe.check().cause(), out);
-    } else if (report instanceof Report.Checks checks) {
-      writeNumber(checks.results().count(), head(CHECKS, checks, out));
-      writeNumber(checks.results().periodMillis(), out.putLong(checks.results().failed()));
-      writeString(checks.results().cause(), out);
-    } else if (report instanceof Report.Probed probed) {
-      writeNumber(OUTCOMES.indexOf(probed.result().outcome()), head(PROBED, probed, out));
-      writeString(probed.result().cause(), out);
-      writeNumber(probed.failures(), out);
-      writeNumber(probed.ageMillis(), out);
-    } else if (report instanceof Report.BrokerMessage message) {
-      write(message.mayRegister(), head(BROKER_MESSAGE, message, out));
-    } else if (report instanceof Report.Will will) {
-      write(will.isRetained(), head(WILL, will, out));
-    } else if (report instanceof Report.BrokerState state) {
-      write(state.isConnected(), out.put((byte) BROKER_STATE));
-      out.putLong(state.generation());
-    } else {
-      writeNumber(((Report.Handover) report).epoch(), out.put((byte) HANDOVER));
+    switch (report) {
+      case Report.Beat beat -> writeBytes(beat.payload(), head(BEAT, beat, out));
+      case Report.DeclaredBeat beat -> {
+        write(beat.caller(), head(DECLARED_BEAT, beat, out));
+        writeString(beat.protocol(), out);
+        writeBytes(beat.payload(), out);
+        writeNumber(beat.quietMillis(), out);
+      }
+      case Report.Run run -> {
+        write(run.caller(), head(RUN, run, out));
+        writeNumber(STEPS.indexOf(run.step()), out);
+        writeNumber(run.exitCode(), out);
+        writeBytes(run.payload(), out);
+        writeString(run.reason(), out);
+      }
+      case Report.Open open -> {
+        ClientSpecCodec.write(open.spec(), head(OPEN, open, out));
+        write(open.details().caller(), out);
+        writeString(open.details().protocol(), out);
+        write(open.details().isKeepAlive(), out);
+        writeNumber(open.openNanos(), out);
+        write(open.isRepeat(), out);
+      }
+      case Report.Register register -> write(register.caller(), head(REGISTER, register, out));
+      case Report.Payload payload -> writeBytes(payload.payload(), head(PAYLOAD, payload, out));
+      case Report.Interval interval ->
+          writeNumber(interval.millis(), head(INTERVAL, interval, out));
+      case Report.Quiet quiet -> writeNumber(quiet.millis(), head(QUIET, quiet, out));
+      case Report.Shed shed -> {
+        writeNumber(INPUTS.indexOf(shed.input()), out.put((byte) SHED));
+        writeNumber(shed.agoNanos(), out);
+        writeNumber(shed.waitNanos(), out);
+        writeNumber(shed.ids().size(), out);
+        shed.ids().forEach(id -> writeString(id, out));
+      }
+      case Closed closed -> writeNumber(CAUSES.indexOf(closed.cause()), head(CLOSED, closed, out));
+      case Report.Goodbye goodbye ->
+          writeString(
+              goodbye.reason(), head(goodbye.isRetirement() ? RETIREMENT : GOODBYE, goodbye, out));
+      case Report.Failure failure -> writeString(failure.reason(), head(FAILURE, failure, out));
+      case Report.ProbeFailed probe -> {
+        write(probe.caller(), head(AGENT_CHECK_FAILED, probe, out));
+        writeNumber(STATES.indexOf(probe.check().state()), out);
+        writeNumber(probe.check().waitMillis(), out);
+        writeString(probe.check().cause(), out);
+      }
+      case Report.Checks checks -> {
+        writeNumber(checks.results().count(), head(CHECKS, checks, out));
+        writeNumber(checks.results().periodMillis(), out.putLong(checks.results().failed()));
+        writeString(checks.results().cause(), out);
+      }
+      case Report.Probed probed -> {
+        writeNumber(OUTCOMES.indexOf(probed.result().outcome()), head(PROBED, probed, out));
+        writeString(probed.result().cause(), out);
+        writeNumber(probed.failures(), out);
+        writeNumber(probed.ageMillis(), out);
+      }
+      case Report.BrokerMessage message ->
+          write(message.mayRegister(), head(BROKER_MESSAGE, message, out));
+      case Report.Will will -> write(will.isRetained(), head(WILL, will, out));
+      case Report.BrokerState state -> {
+        write(state.isConnected(), out.put((byte) BROKER_STATE));
+        out.putLong(state.generation());
+      }
+      case Report.Handover handover -> writeNumber(handover.epoch(), out.put((byte) HANDOVER));
     }
   }
 

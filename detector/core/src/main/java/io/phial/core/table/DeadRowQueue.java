@@ -26,6 +26,7 @@ public final class DeadRowQueue {
     join(row, NONE);
   }
 
+  @SuppressWarnings("ReferenceEquality") // NO_PAGE is a sentinel.
   private void ensurePage(int page) {
     if (page >= links.length) {
       int before = links.length;

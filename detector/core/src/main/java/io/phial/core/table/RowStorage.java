@@ -13,6 +13,7 @@ import java.util.Arrays;
  * (16), beats (28); 6 session (32), id reference (32); 7 timing wheel links: next (32), previous
  * (32).
  */
+@SuppressWarnings("ReferenceEquality") // NO_PAGE is a sentinel.
 public final class RowStorage {
   /** The one flag that the storage itself sets. */
   public static final int IN_USE_FLAG = 1 << 14;

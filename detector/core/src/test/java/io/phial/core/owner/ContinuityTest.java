@@ -26,7 +26,7 @@ class ContinuityTest {
   @EnumSource(names = {"DEAD", "LEFT"})
   void shouldKeepCountingRetentionAndSilence(Verdict end) {
     Connection client = f.n3.connect(tcp(1));
-    var unused = end == LEFT ? client.goodbye() : client.fail();
+    var _ = end == LEFT ? client.goodbye() : client.fail();
     client.close();
     f.pass(200_000);
     f.adopt(f.drained());

@@ -81,7 +81,7 @@ class OverloadTrackerTest {
     ShardFixture f =
         new ShardFixture(ProfiledOptions.of(ShardFixture.OPTIONS, List.of(profile)), 0);
     PriorityQueue<SimulatedClient> fleet =
-        new PriorityQueue<>(Comparator.comparing(SimulatedClient::nextNanos));
+        new PriorityQueue<>(Comparator.comparingLong(SimulatedClient::nextNanos));
     for (int i = 0; i < CLIENTS; i++) {
       ClientSpec spec = ShardFixture.udp("c" + i, i + 1).withProfile("p", INTERVAL);
       int row = f.register(spec.withPreferences(FOLLOWS));

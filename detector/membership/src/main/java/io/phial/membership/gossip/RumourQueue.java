@@ -64,7 +64,7 @@ final class RumourQueue {
         entries.remove(entry.rumour.topic());
       }
     }
-    return taken;
+    return List.copyOf(taken);
   }
 
   int size() {

@@ -78,6 +78,7 @@ final class CrashDetectionConnection {
   }
 
   // A full write queue means the peer is paused or gone, so do not add to it.
+  @SuppressWarnings("ReferenceEquality") // A connection is known by its identity.
   private void speak(NetSocket opened) {
     if (connection == opened) {
       if (!opened.writeQueueFull()) {

@@ -139,7 +139,7 @@ public final class GossipLoop extends VerticleBase {
      * @param unread what has arrived behind the first frame
      */
     default void onStream(Channel channel, byte[] unread) {
-      var unused = channel.close();
+      var _ = channel.close();
     }
 
     /**

@@ -234,7 +234,7 @@ final class GossipTransport {
     void send(byte[] data, Endpoint to) {
       InetSocketAddress address = address(to);
       if (!address.isUnresolved() && channel.isWritable()) {
-        var unused = channel.writeAndFlush(packet(data, address));
+        var _ = channel.writeAndFlush(packet(data, address));
       }
     }
 

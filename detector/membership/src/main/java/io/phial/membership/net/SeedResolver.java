@@ -121,7 +121,7 @@ public final class SeedResolver {
 
   /** Looks all names up, and returns all seeds. Blocks. */
   public synchronized List<Endpoint> current() {
-    var unused = resolve();
+    var _ = resolve();
     return Objects.requireNonNull(last);
   }
 

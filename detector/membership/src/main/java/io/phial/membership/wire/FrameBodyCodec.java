@@ -58,50 +58,54 @@ final class FrameBodyCodec {
   private FrameBodyCodec() {}
 
   static void write(Frame frame, ByteBuffer out) {
-    if (frame instanceof Beat beat) {
-      writeBeat(beat, out);
-    } else if (frame instanceof Echo echo) {
-      writeHead(ECHO, echo.from(), out);
-      out.put((byte) health(echo.health()));
-      writeEcho(echo.echoSequence(), echo.echoHoldNanos(), out);
-      writeRumours(echo.rumours(), out);
-    } else if (frame instanceof Gossip gossip) {
-      writeHead(GOSSIP, gossip.from(), out);
-      out.put((byte) health(gossip.health()));
-      writeRumours(gossip.rumours(), out);
-    } else if (frame instanceof Join join) {
-      writeHead(JOIN, join.from(), out);
-      NodeInfoCodec.write(join.node(), out);
-    } else if (frame instanceof Inquiry inquiry) {
-      writeHead(INQUIRY, inquiry.from(), out);
-      NodeInfoCodec.write(inquiry.node(), out);
-    } else if (frame instanceof InquiryReply reply) {
-      writeInquiryReply(reply, out);
-    } else if (frame instanceof JoinReply reply) {
-      writeHead(JOIN_REPLY, reply.from(), out);
-      writeStates(reply.states(), out);
-    } else if (frame instanceof Sync sync) {
-      writeHead(SYNC, sync.from(), out);
-      out.put((byte) (sync.answer() ? 1 : 0));
-      writeStates(sync.states(), out);
-    } else if (frame instanceof ShortBeat beat) {
-      writeShort(beat, out);
-    } else if (frame instanceof Ping ping) {
-      writeHead(PING, ping.from(), out);
-      out.put((byte) (ping.answer() ? 1 : 0));
-    } else if (frame instanceof Frame.PingRequest request) {
-      writeHead(PING_REQUEST, request.from(), out);
-      out.put((byte) (request.answer() ? 1 : 0)).put((byte) request.subjects().size());
-      request.subjects().forEach(out::putLong);
-    } else if (frame instanceof Digest digest) {
-      writeHead(DIGEST, digest.from(), out);
-      out.putLong(digest.digest());
-    } else if (frame instanceof Leave leave) {
-      writeHead(LEAVE, leave.from(), out);
-    } else if (frame instanceof Frame.Hello hello) {
-      out.put((byte) HELLO).put((byte) (hello.carriesStream() ? 1 : 0));
-    } else {
-      ((StreamPacket) frame).write(out.put((byte) STREAM_PACKET));
+    switch (frame) {
+      case Beat beat -> writeBeat(beat, out);
+      case Echo echo -> {
+        writeHead(ECHO, echo.from(), out);
+        out.put((byte) health(echo.health()));
+        writeEcho(echo.echoSequence(), echo.echoHoldNanos(), out);
+        writeRumours(echo.rumours(), out);
+      }
+      case Gossip gossip -> {
+        writeHead(GOSSIP, gossip.from(), out);
+        out.put((byte) health(gossip.health()));
+        writeRumours(gossip.rumours(), out);
+      }
+      case Join join -> {
+        writeHead(JOIN, join.from(), out);
+        NodeInfoCodec.write(join.node(), out);
+      }
+      case Inquiry inquiry -> {
+        writeHead(INQUIRY, inquiry.from(), out);
+        NodeInfoCodec.write(inquiry.node(), out);
+      }
+      case InquiryReply reply -> writeInquiryReply(reply, out);
+      case JoinReply reply -> {
+        writeHead(JOIN_REPLY, reply.from(), out);
+        writeStates(reply.states(), out);
+      }
+      case Sync sync -> {
+        writeHead(SYNC, sync.from(), out);
+        out.put((byte) (sync.answer() ? 1 : 0));
+        writeStates(sync.states(), out);
+      }
+      case ShortBeat beat -> writeShort(beat, out);
+      case Ping ping -> {
+        writeHead(PING, ping.from(), out);
+        out.put((byte) (ping.answer() ? 1 : 0));
+      }
+      case Frame.PingRequest request -> {
+        writeHead(PING_REQUEST, request.from(), out);
+        out.put((byte) (request.answer() ? 1 : 0)).put((byte) request.subjects().size());
+        request.subjects().forEach(out::putLong);
+      }
+      case Digest digest -> {
+        writeHead(DIGEST, digest.from(), out);
+        out.putLong(digest.digest());
+      }
+      case Leave leave -> writeHead(LEAVE, leave.from(), out);
+      case Frame.Hello hello -> out.put((byte) HELLO).put((byte) (hello.carriesStream() ? 1 : 0));
+      case StreamPacket packet -> packet.write(out.put((byte) STREAM_PACKET));
     }
   }
 

@@ -29,39 +29,44 @@ final class RumourCodec {
   private RumourCodec() {}
 
   static void write(Rumour rumour, ByteBuffer out) {
-    if (rumour instanceof Alive alive) {
-      out.put((byte) ALIVE);
-      NodeInfoCodec.write(alive.node(), out);
-      FrameBodyCodec.writeIncarnation(alive.birth(), alive.incarnation(), out);
-    } else if (rumour instanceof Verdict verdict) {
-      writeHead(VERDICT, verdict, out);
-      out.put((byte) verdict.standing().code());
-      writePhi(verdict.phi(), out);
-      WirePrimitives.writeNumber(Math.min(verdict.observers(), OBSERVERS_MAX), out);
-      out.put((byte) verdict.kind().code());
-      WirePrimitives.writeNumber(verdict.silenceMillis(), out);
-    } else if (rumour instanceof Accusation accusation) {
-      writeHead(ACCUSATION, accusation, out);
-      WirePrimitives.writeId(accusation.observer(), out);
-      out.put((byte) accusation.kind().code());
-      writePhi(accusation.phi(), out);
-      WirePrimitives.writeNumber(accusation.lastSequence() + 1, out);
-      WirePrimitives.writeNumber(accusation.silenceMillis(), out);
-    } else if (rumour instanceof Vouch vouch) {
-      writeHead(VOUCH, vouch, out);
-      WirePrimitives.writeId(vouch.observer(), out);
-      WirePrimitives.writeNumber(vouch.sequence(), out);
-    } else if (rumour instanceof ProbeRequest request) {
-      writeHead(PROBE_REQUEST, request, out);
-      WirePrimitives.writeId(request.observer(), out);
-    } else if (rumour instanceof Lossy lossy) {
-      writeHead(LOSSY, lossy, out);
-      WirePrimitives.writeId(lossy.observer(), out);
-      WirePrimitives.writeNumber(lossy.sequence(), out);
-      WirePrimitives.writeNumber(Math.min(lossy.observers(), OBSERVERS_MAX), out);
-      out.put((byte) lossy.lossPercent());
-    } else {
-      throw new IllegalStateException("rumour has no type: " + rumour);
+    switch (rumour) {
+      case Alive alive -> {
+        out.put((byte) ALIVE);
+        NodeInfoCodec.write(alive.node(), out);
+        FrameBodyCodec.writeIncarnation(alive.birth(), alive.incarnation(), out);
+      }
+      case Verdict verdict -> {
+        writeHead(VERDICT, verdict, out);
+        out.put((byte) verdict.standing().code());
+        writePhi(verdict.phi(), out);
+        WirePrimitives.writeNumber(Math.min(verdict.observers(), OBSERVERS_MAX), out);
+        out.put((byte) verdict.kind().code());
+        WirePrimitives.writeNumber(verdict.silenceMillis(), out);
+      }
+      case Accusation accusation -> {
+        writeHead(ACCUSATION, accusation, out);
+        WirePrimitives.writeId(accusation.observer(), out);
+        out.put((byte) accusation.kind().code());
+        writePhi(accusation.phi(), out);
+        WirePrimitives.writeNumber(accusation.lastSequence() + 1, out);
+        WirePrimitives.writeNumber(accusation.silenceMillis(), out);
+      }
+      case Vouch vouch -> {
+        writeHead(VOUCH, vouch, out);
+        WirePrimitives.writeId(vouch.observer(), out);
+        WirePrimitives.writeNumber(vouch.sequence(), out);
+      }
+      case ProbeRequest request -> {
+        writeHead(PROBE_REQUEST, request, out);
+        WirePrimitives.writeId(request.observer(), out);
+      }
+      case Lossy lossy -> {
+        writeHead(LOSSY, lossy, out);
+        WirePrimitives.writeId(lossy.observer(), out);
+        WirePrimitives.writeNumber(lossy.sequence(), out);
+        WirePrimitives.writeNumber(Math.min(lossy.observers(), OBSERVERS_MAX), out);
+        out.put((byte) lossy.lossPercent());
+      }
     }
   }
 

@@ -94,7 +94,7 @@ final class GoldenFramesTest {
     for (Class<?> each : type.getPermittedSubclasses()) {
       all.addAll(leaves(each));
     }
-    return all;
+    return Set.copyOf(all);
   }
 
   private static void assertGolden(String file, FrameCodec writer, FrameCodec reader)

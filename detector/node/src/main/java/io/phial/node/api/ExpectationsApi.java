@@ -309,15 +309,14 @@ public final class ExpectationsApi {
   }
 
   private static Future<Outcome> explain(Throwable cause) {
-    if (cause instanceof AdminWriter.RefusedException
-        || cause instanceof StorageQuota.FullException) {
-      return Future.succeededFuture(new Outcome(409, String.valueOf(cause.getMessage())));
-    } else if (cause instanceof Expectations.ForbiddenException) {
-      return forbidden(String.valueOf(cause.getMessage()));
-    } else if (cause instanceof NotDurableException) {
-      return Future.succeededFuture(new Outcome(503, String.valueOf(cause.getMessage())));
-    }
-    return Future.failedFuture(cause);
+    String message = String.valueOf(cause.getMessage());
+    return switch (cause) {
+      case AdminWriter.RefusedException _, StorageQuota.FullException _ ->
+          Future.succeededFuture(new Outcome(409, message));
+      case Expectations.ForbiddenException _ -> forbidden(message);
+      case NotDurableException _ -> Future.succeededFuture(new Outcome(503, message));
+      default -> Future.failedFuture(cause);
+    };
   }
 
   static void answer(HttpResponses answers, HttpServerRequest request, Future<Outcome> outcome) {

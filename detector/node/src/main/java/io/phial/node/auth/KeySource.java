@@ -107,8 +107,7 @@ final class KeySource {
 
   /** A file must be usable now. A provider may be down, so nothing waits for a URL. */
   CompletableFuture<?> start() {
-    var unused =
-        thread.scheduleWithFixedDelay(this::reloadIfDue, 0, FILE_SECONDS, TimeUnit.SECONDS);
+    var _ = thread.scheduleWithFixedDelay(this::reloadIfDue, 0, FILE_SECONDS, TimeUnit.SECONDS);
     return location.isUrl()
         ? CompletableFuture.completedFuture(null)
         : CompletableFuture.runAsync(this::requireKeys, thread);

@@ -167,7 +167,7 @@ final class OpenIdProvider {
   private Client create(OAuth2Options options) {
     OAuth2Auth oauth =
         new OAuth2AuthProviderImpl(vertx, options) {
-          /** The handler redirects as soon as this completes, so the session must exist by then. */
+          // The handler redirects as soon as this completes, so the session must exist by then.
           @Override
           public Future<User> authenticate(Credentials code) {
             HttpServerRequest request = Objects.requireNonNull(current);

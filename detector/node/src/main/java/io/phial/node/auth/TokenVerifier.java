@@ -114,7 +114,7 @@ final class TokenVerifier {
       return running.result;
     }
     CompletableFuture<Rights> result = own.result;
-    var unused =
+    var _ =
         queue
             .submit(
                 host,

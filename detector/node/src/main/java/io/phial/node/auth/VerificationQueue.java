@@ -95,7 +95,7 @@ final class VerificationQueue {
       return CompletableFuture.failedFuture(busy());
     }
     Deque<Check<?>> checks =
-        (isThrottled ? throttled : normal).computeIfAbsent(address, unused -> new ArrayDeque<>());
+        (isThrottled ? throttled : normal).computeIfAbsent(address, _ -> new ArrayDeque<>());
     if (isThrottled && checks.size() >= PER_THROTTLED_ADDRESS_MAX) {
       return CompletableFuture.failedFuture(busy());
     }

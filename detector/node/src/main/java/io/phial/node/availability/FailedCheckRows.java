@@ -42,7 +42,7 @@ public final class FailedCheckRows {
   static NavigableMap<Long, Long> stretches(HistoryReader.Timeline timeline) {
     NavigableMap<Long, Long> checks = new TreeMap<>();
     for (Row row : timeline.failedChecks()) {
-      var unused =
+      var _ =
           RowJsonParser.read(
               row,
               details -> {

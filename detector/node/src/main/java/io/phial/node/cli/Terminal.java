@@ -32,6 +32,7 @@ record Terminal(boolean hasColours, int columns) {
   }
 
   /** Returns whether standard input and output are both a terminal. */
+  @SuppressWarnings("SystemConsoleNull") // Java 25 again returns null without a terminal.
   static boolean isAttached() {
     Console console = System.console();
     return console != null && console.isTerminal();

@@ -114,7 +114,7 @@ final class AuthenticatedBusTransport implements Transport {
 
   private static void send(Channel channel, byte[] proof) {
     // Bypasses the handlers of Vert.x.
-    var unused = channel.pipeline().firstContext().writeAndFlush(Unpooled.wrappedBuffer(proof));
+    var _ = channel.pipeline().firstContext().writeAndFlush(Unpooled.wrappedBuffer(proof));
   }
 
   private final class Acceptor extends ChannelInboundHandlerAdapter {
@@ -165,7 +165,7 @@ final class AuthenticatedBusTransport implements Transport {
     ProofReader(Channel connection) {
       this.close =
           () -> {
-            var unused = connection.pipeline().firstContext().close();
+            var _ = connection.pipeline().firstContext().close();
           };
     }
 

@@ -108,7 +108,7 @@ final class ClusteredEventBus {
     }
     publishing.incrementAndGet();
     CompletableFuture<Void> written = new CompletableFuture<>();
-    var unused =
+    var _ =
         written.whenComplete((none, failure) -> {
           publishing.decrementAndGet();
           if (failure != null) {

@@ -41,7 +41,7 @@ final class FutureAdapters {
   static <T> Future<T> toCaller(CompletableFuture<T> source) {
     Context caller = Vertx.currentContext();
     Promise<T> promise = Promise.promise();
-    var unused =
+    var _ =
         source.whenComplete((value, failure) -> {
           Runnable end =
               failure == null ? () -> promise.complete(value) : () -> promise.fail(unwrap(failure));

@@ -125,7 +125,7 @@ public final class HazelcastCluster implements ViewStore {
     }
     state = State.STARTING;
     renewal.start();
-    var unused =
+    var _ =
         threads
             .timer()
             .scheduleWithFixedDelay(probe::turn, PROBE_MILLIS, PROBE_MILLIS, TimeUnit.MILLISECONDS);
@@ -265,7 +265,7 @@ public final class HazelcastCluster implements ViewStore {
 
   private void later(Runnable task, long millis) {
     Runnable started = () -> ClusterThreads.offer(threads.control(), task);
-    var unused = threads.timer().schedule(started, millis, TimeUnit.MILLISECONDS);
+    var _ = threads.timer().schedule(started, millis, TimeUnit.MILLISECONDS);
   }
 
   @Override
@@ -316,7 +316,7 @@ public final class HazelcastCluster implements ViewStore {
       ClusterThreads.offer(
           threads.control(),
           () -> {
-            var unused = renew("hazelcast ended");
+            var _ = renew("hazelcast ended");
           });
     }
   }

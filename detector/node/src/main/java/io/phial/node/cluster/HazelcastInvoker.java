@@ -75,7 +75,7 @@ final class HazelcastInvoker {
               answered();
               return result.apply(value);
             });
-    var unused = ended.whenComplete((value, failure) -> meters.operation(what, failure == null));
+    var _ = ended.whenComplete((value, failure) -> meters.operation(what, failure == null));
     return FutureAdapters.toCaller(ended);
   }
 }

@@ -48,7 +48,7 @@ final class ValueResealer {
   }
 
   void start() {
-    var unused =
+    var _ =
         threads
             .timer()
             .scheduleWithFixedDelay(this::turn, PASS_MILLIS, PASS_MILLIS, TimeUnit.MILLISECONDS);

@@ -212,7 +212,7 @@ final class NativeDatagramPort implements DatagramPort {
       // If there is a backlog, yield to other work and then continue without a pause.
       long nanos = total < READS_PER_TURN ? restNanos : 1;
       lookNanos = now + nanos;
-      var unused = loop.schedule(this::read, nanos, TimeUnit.NANOSECONDS);
+      var _ = loop.schedule(this::read, nanos, TimeUnit.NANOSECONDS);
     }
   }
 

@@ -87,7 +87,7 @@ final class NettyDatagramPort extends NettyDatagramSocket implements DatagramPor
     }
     DatagramPacket packet = packet(data, to);
     // Failures go to exceptionCaught, which avoids allocating a promise per reply.
-    var unused =
+    var _ =
         reading
             ? channel.write(packet, channel.voidPromise())
             : channel.writeAndFlush(packet, channel.voidPromise());

@@ -26,7 +26,7 @@ public final class DedicatedEventLoop {
   /** Runs an asynchronous step on a context and returns its result. Thread-safe. */
   public static <T> Future<T> call(Context context, Supplier<Future<T>> step) {
     Promise<T> done = Promise.promise();
-    context.runOnContext(unused -> step.get().onComplete(done));
+    context.runOnContext(_ -> step.get().onComplete(done));
     return done.future();
   }
 

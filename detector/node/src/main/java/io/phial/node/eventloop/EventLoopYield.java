@@ -20,7 +20,7 @@ public final class EventLoopYield {
    */
   public static void run(Context context, long nanos, Runnable task) {
     ContextInternal inner = ((ContextInternal) context).unwrap();
-    var unused =
+    var _ =
         inner.nettyEventLoop().schedule(() -> inner.dispatch(task), nanos, TimeUnit.NANOSECONDS);
   }
 }

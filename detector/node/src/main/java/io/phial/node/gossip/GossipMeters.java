@@ -58,7 +58,7 @@ final class GossipMeters extends Counters {
 
   private void total(String name, LongSupplier count, String... tags) {
     // A meter holds its object only weakly, so the function keeps the count.
-    FunctionCounter.builder("phial." + name, registry, unused -> (double) count.getAsLong())
+    FunctionCounter.builder("phial." + name, registry, _ -> (double) count.getAsLong())
         .tags(tags)
         .register(registry);
   }

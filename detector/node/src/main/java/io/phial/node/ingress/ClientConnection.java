@@ -71,7 +71,7 @@ public abstract class ClientConnection extends NettyConnection
       client = sink.connection(this);
     }
     beatNanos = System.nanoTime();
-    var unused = client.declare(spec);
+    var _ = client.declare(spec);
     return true;
   }
 
@@ -102,7 +102,7 @@ public abstract class ClientConnection extends NettyConnection
   /** Likewise, if the protocol acknowledges nothing. A refusal leaves the connection open. */
   protected final void reportQuietWithoutAck(int millis) {
     if (client != null) {
-      var unused = client.request(from -> new Report.Quiet(from, millis));
+      var _ = client.request(from -> new Report.Quiet(from, millis));
     }
   }
 
@@ -144,7 +144,7 @@ public abstract class ClientConnection extends NettyConnection
   /** Reports an end without a goodbye. Counts an exception instead of throwing it. */
   protected final void reportClosed(Cause cause) {
     try {
-      var unused = release(from -> new Report.Closed(from, cause));
+      var _ = release(from -> new Report.Closed(from, cause));
     } catch (RuntimeException e) {
       counters().defect(e);
     }

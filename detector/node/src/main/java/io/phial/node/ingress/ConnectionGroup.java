@@ -19,6 +19,7 @@ public final class ConnectionGroup<T extends NettyConnection> {
   }
 
   /** Removes a connection. Does nothing if it is in no group. */
+  @SuppressWarnings("ReferenceEquality") // A connection is known by its identity.
   public void remove(T connection) {
     int place = connection.place;
     if (place >= 0) {

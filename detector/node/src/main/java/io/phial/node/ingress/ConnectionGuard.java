@@ -105,7 +105,7 @@ public final class ConnectionGuard {
   private static void closeAll(Map<Channel, String> credentials, String revoked) {
     credentials.forEach((channel, id) -> {
       if (id.equals(revoked)) {
-        var unused = channel.close();
+        var _ = channel.close();
       }
     });
   }

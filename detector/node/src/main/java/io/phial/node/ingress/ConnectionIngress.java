@@ -156,7 +156,7 @@ public abstract class ConnectionIngress<
   private void onAccepted(Channel channel) {
     if (closed) {
       // Accepted just before the listener closed.
-      var unused = channel.close();
+      var _ = channel.close();
     } else {
       if (channel.isOpen()) {
         channel.config().setOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES);
@@ -185,14 +185,14 @@ public abstract class ConnectionIngress<
     TcpServerConfig config = new TcpServerConfig(sockets.plain(new NetServerOptions()));
     inner.transport().configure(config.getTransportConfig(), false, server);
     Promise<Void> opened = loop.promise();
-    ChannelFutureListener onBound = bound -> loop.runOnContext(unused -> onBound(bound, opened));
+    ChannelFutureListener onBound = bound -> loop.runOnContext(_ -> onBound(bound, opened));
     server.bind(new InetSocketAddress(options.host(), wanted)).addListener(onBound);
     return opened.future();
   }
 
   private void onBound(ChannelFuture bound, Promise<Void> opened) {
     if (bound.isSuccess() && closed) {
-      var unused = bound.channel().close();
+      var _ = bound.channel().close();
       opened.fail("listener was closed while binding");
     } else if (bound.isSuccess()) {
       plain = bound.channel();
@@ -247,7 +247,7 @@ public abstract class ConnectionIngress<
   /** Runs a task on the event loop, unless the ingress was never started. */
   protected final void onLoop(Runnable task) {
     if (context != null) {
-      context.runOnContext(unused -> task.run());
+      context.runOnContext(_ -> task.run());
     }
   }
 

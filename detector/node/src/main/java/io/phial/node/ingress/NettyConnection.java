@@ -135,12 +135,12 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
   @Override
   public final void exceptionCaught(ChannelHandlerContext inner, Throwable cause) {
     onFailure(cause);
-    var unused = inner.close();
+    var _ = inner.close();
   }
 
   /** Runs a task on the event loop. Thread-safe. */
   protected final void later(Runnable task) {
-    context.runOnContext(unused -> task.run());
+    context.runOnContext(_ -> task.run());
   }
 
   /** Runs a task inline in the connection's Vert.x context. Call on the event loop. */
@@ -188,7 +188,7 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
 
   /** Sends bytes, or a message that the codecs can encode. */
   protected final void write(Object message) {
-    var unused = written(message);
+    var _ = written(message);
   }
 
   /** Like {@link #write}, but returns a future that completes when the message is sent. */
@@ -223,7 +223,7 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
 
   /** Closes the connection even if writes are pending. */
   final void cut() {
-    var unused = channel.close();
+    var _ = channel.close();
   }
 
   /** Resets the connection, discarding unsent data. */
@@ -233,8 +233,7 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
 
   /** Closes the connection once pending writes are sent, or after a timeout. */
   protected final void closeInOrder() {
-    var unused =
-        channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+    var _ = channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
     closeSoon();
   }
 

@@ -79,7 +79,7 @@ final class OrderedReplies extends ChannelDuplexHandler {
   static void closeWhenSent(Channel channel) {
     OrderedReplies held = of(channel);
     if (held == null) {
-      var unused = channel.close();
+      var _ = channel.close();
     } else {
       held.hasInputEnded = true;
     }
@@ -115,7 +115,7 @@ final class OrderedReplies extends ChannelDuplexHandler {
         break;
       }
       if (entries.remove() instanceof Message message) {
-        var unused = context.write(message.content(), message.promise());
+        var _ = context.write(message.content(), message.promise());
       }
     }
     if (entries.isEmpty()) {

@@ -88,7 +88,7 @@ final class ThrottledConnection extends ChannelDuplexHandler {
     channel.config().setAutoRead(false);
     double missingMessages = 1 - own.left(System.nanoTime());
     long nanos = (long) (missingMessages * 1e9 / subjects.connectionPerSecond());
-    var unused = channel.eventLoop().schedule(() -> resume(channel), nanos, TimeUnit.NANOSECONDS);
+    var _ = channel.eventLoop().schedule(() -> resume(channel), nanos, TimeUnit.NANOSECONDS);
   }
 
   private void resume(Channel channel) {

@@ -168,7 +168,7 @@ final class UntrustedConnectionPool {
   /** Unlike a plain task, a timer runs at most once between two polls of the sockets. */
   private void serveAfter(long millis, EventLoop loop) {
     isServing = true;
-    var unused = loop.schedule(() -> serve(loop), millis, TimeUnit.MILLISECONDS);
+    var _ = loop.schedule(() -> serve(loop), millis, TimeUnit.MILLISECONDS);
   }
 
   private void serve(EventLoop loop) {

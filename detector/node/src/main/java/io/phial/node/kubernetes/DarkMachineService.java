@@ -148,7 +148,7 @@ public final class DarkMachineService implements HealthSurveyCollector.Machines 
             problems.put(problem, e instanceof IOException ? "" + e.getMessage() : e.toString());
           }
         };
-    var unused = threads.scheduleWithFixedDelay(guarded, 0, everyMillis, TimeUnit.MILLISECONDS);
+    var _ = threads.scheduleWithFixedDelay(guarded, 0, everyMillis, TimeUnit.MILLISECONDS);
   }
 
   private void refresh() throws IOException {
@@ -270,7 +270,7 @@ public final class DarkMachineService implements HealthSurveyCollector.Machines 
 
     @Override
     public void retire(String machine) {
-      var unused = reports.request(Report.Goodbye.retire(MACHINES + machine));
+      var _ = reports.request(Report.Goodbye.retire(MACHINES + machine));
     }
 
     @Override

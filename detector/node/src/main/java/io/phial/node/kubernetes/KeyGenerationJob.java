@@ -87,7 +87,7 @@ public final class KeyGenerationJob {
       if (secret == null) {
         create(prefix + purpose, "Opaque", Map.of(key, generate(purpose)));
       } else {
-        var unused = requireEntry(secret, key);
+        var _ = requireEntry(secret, key);
       }
     }
     if (!plan.getString("tlsSecret").isEmpty()) {

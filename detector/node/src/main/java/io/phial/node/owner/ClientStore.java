@@ -182,7 +182,7 @@ public final class ClientStore {
     }
     long version = ServiceState.version(clock, own.record.verdict());
     long failure = own.record.verdict() == Verdict.DEAD ? version : 0;
-    var unused =
+    var _ =
         save(
             new ServiceState(id, own.record, version, failure),
             null,

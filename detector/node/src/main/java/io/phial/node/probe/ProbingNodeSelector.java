@@ -88,7 +88,7 @@ final class ProbingNodeSelector {
     if (wasAnswered && !nodes.get(0).equals(self) && of(nodes.get(0)).calls >= 8 && dice % 2 == 0) {
       nodes.remove(1 + (int) (dice / 2 % (nodes.size() - 1)));
     }
-    return nodes;
+    return List.copyOf(nodes);
   }
 
   /** Returns the best other node, and others in turn while nobody gets an answer. */

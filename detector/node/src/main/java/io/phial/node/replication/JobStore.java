@@ -475,7 +475,7 @@ public final class JobStore {
       known.put(id, now);
     }
     reports.stream().filter(JobReport::isEnd).forEach(run -> rows.add(append(id, run)));
-    return rows;
+    return List.copyOf(rows);
   }
 
   /**

@@ -157,7 +157,7 @@ final class RowAntiEntropy {
     }
     if (nowNanos - askedNanos >= IDLE_NANOS) {
       ids.stream()
-          .min(Comparator.comparing(id -> peer(id).askedNanos - nowNanos))
+          .min(Comparator.comparingLong(id -> peer(id).askedNanos - nowNanos))
           .ifPresent(this::sync);
     }
     fetchHistory();

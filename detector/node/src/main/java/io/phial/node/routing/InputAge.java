@@ -29,7 +29,7 @@ final class InputAge {
     }
     StallDetector watch = new StallDetector(System.nanoTime());
     long nanos = StallDetector.TICK_NANOS / 2;
-    var unused =
+    var _ =
         loop.scheduleWithFixedDelay(
             () -> watch.onTick(System.nanoTime()), nanos, nanos, TimeUnit.NANOSECONDS);
     loops.add(watch);

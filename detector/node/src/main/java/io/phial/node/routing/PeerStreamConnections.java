@@ -234,7 +234,7 @@ public final class PeerStreamConnections implements Routing.Network {
 
   /** An orderly close would wait for a peer that has stopped reading. */
   private static void reset(NetSocket socket) {
-    var unused = ((NetSocketInternal) socket).channelHandlerContext().close();
+    var _ = ((NetSocketInternal) socket).channelHandlerContext().close();
   }
 
   /** Takes over a connection that has sent its greeting. Call it on the connection's event loop. */
@@ -242,7 +242,7 @@ public final class PeerStreamConnections implements Routing.Network {
     channel.closeFuture().addListener(closed -> inbound.decrementAndGet());
     if (inbound.incrementAndGet() > inboundMax) {
       refused.increment();
-      var unused = channel.close();
+      var _ = channel.close();
       return;
     }
     channel
@@ -282,7 +282,7 @@ public final class PeerStreamConnections implements Routing.Network {
         // An unknown frame may come from a newer node.
         if (e.kind() != MalformedFrameException.Kind.UNKNOWN) {
           refused.increment();
-          var unused = channel.close();
+          var _ = channel.close();
         }
       }
     }
@@ -294,7 +294,7 @@ public final class PeerStreamConnections implements Routing.Network {
           || cause instanceof DecoderException)) {
         LOG.error("failed to handle a packet from {}", context.channel().remoteAddress(), cause);
       }
-      var unused = context.channel().close();
+      var _ = context.channel().close();
     }
   }
 }

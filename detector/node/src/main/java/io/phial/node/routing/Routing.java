@@ -626,16 +626,16 @@ public final class Routing implements ReportSink {
     public boolean deliver(Delivery delivery) {
       requestsRead += delivery.request() == 0 ? 0 : 1;
       ShardLoop.Task task = (shard, nowNanos) -> shard.owner().onDelivery(delivery, nowNanos);
-      if (delivery.report() instanceof Report.Handover) {
-        takeover.onHandoverRequest(delivery);
-      } else if (delivery.report() instanceof Report.Shed) {
-        shards.command(task);
-      } else if (delivery.report() instanceof Report.ForNode) {
-        shards.all().forEach(shard -> shard.offer(task));
-      } else if (delivery.report() instanceof Report.Register) {
-        return shards.ofSlot(delivery.report().slot()).offerRegistration(task);
-      } else {
-        return shards.ofSlot(delivery.report().slot()).offerInBatch(task);
+      switch (delivery.report()) {
+        case Report.Handover _ -> takeover.onHandoverRequest(delivery);
+        case Report.Shed _ -> shards.command(task);
+        case Report.ForNode _ -> shards.all().forEach(shard -> shard.offer(task));
+        case Report.Register _ -> {
+          return shards.ofSlot(delivery.report().slot()).offerRegistration(task);
+        }
+        default -> {
+          return shards.ofSlot(delivery.report().slot()).offerInBatch(task);
+        }
       }
       return true;
     }

@@ -98,7 +98,7 @@ public final class AcceptQueue {
         server.fireChannelRead(next.channel);
         if (--room == 0) {
           // A timer runs only after the loop has read its sockets.
-          var unused =
+          var _ =
               loop.schedule(
                   () -> onTaken(server),
                   backlog.isNodeBehind() ? PAUSE_MILLIS : 1,
@@ -108,8 +108,7 @@ public final class AcceptQueue {
     }
     if (!isWatching && (!waiting.isEmpty() || returnNanos - nowNanos > 0)) {
       isWatching = true;
-      var unused =
-          server.executor().schedule(() -> watch(server), FRESH_NANOS, TimeUnit.NANOSECONDS);
+      var _ = server.executor().schedule(() -> watch(server), FRESH_NANOS, TimeUnit.NANOSECONDS);
     }
   }
 

@@ -27,7 +27,7 @@ public final class ConnectionCloser {
   public static void evict(HttpConnection connection) {
     if (!connection.close().isComplete() && connection instanceof ConnectionBase open) {
       Channel channel = open.channel();
-      var unused = channel.eventLoop().schedule(() -> reset(channel), 1, TimeUnit.SECONDS);
+      var _ = channel.eventLoop().schedule(() -> reset(channel), 1, TimeUnit.SECONDS);
     }
   }
 
@@ -39,7 +39,7 @@ public final class ConnectionCloser {
     if (connection.isOpen()) {
       connection.config().setOption(ChannelOption.SO_LINGER, 0);
       // Bypass the TLS and WebSocket handlers, which would send a close message and wait.
-      var unused = connection.pipeline().firstContext().close();
+      var _ = connection.pipeline().firstContext().close();
     }
   }
 }

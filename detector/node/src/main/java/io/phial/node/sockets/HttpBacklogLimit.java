@@ -105,7 +105,7 @@ public final class HttpBacklogLimit {
       if (message instanceof FullHttpResponse) {
         unflushed.add(sent);
       }
-      var unused = context.write(message, sent);
+      var _ = context.write(message, sent);
     }
 
     @Override

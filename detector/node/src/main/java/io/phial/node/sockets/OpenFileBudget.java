@@ -109,7 +109,7 @@ public final class OpenFileBudget implements Shareable {
           hook.accept(channel);
           if (accepted.incrementAndGet() % batch == 0) {
             var server = channel.parent().config().setAutoRead(false);
-            var unused = loop.schedule(() -> server.setAutoRead(true), 1, TimeUnit.MILLISECONDS);
+            var _ = loop.schedule(() -> server.setAutoRead(true), 1, TimeUnit.MILLISECONDS);
           }
         });
   }
@@ -196,7 +196,7 @@ public final class OpenFileBudget implements Shareable {
     var config = server.channel().config();
     if (config.isAutoRead()) {
       config.setAutoRead(false);
-      var unused =
+      var _ =
           server
               .executor()
               .schedule(() -> config.setAutoRead(true), PAUSE_MILLIS, TimeUnit.MILLISECONDS);

@@ -68,7 +68,7 @@ class AccessControlTest {
   void shouldCheckATokenOnceAndAnswerOnTheCallersThread() throws Exception {
     trust(ISSUER.jwks());
     Promise<Boolean> sameThread = Promise.promise();
-    VERTX.runOnContext(unused -> {
+    VERTX.runOnContext(_ -> {
       Thread caller = Thread.currentThread();
       ask(TOKEN).map(rights -> caller.equals(Thread.currentThread())).onComplete(sameThread);
     });
@@ -91,7 +91,7 @@ class AccessControlTest {
     TokenVerifier verifier =
         new TokenVerifier(List.of(), new AdmissionBacklog(), id -> false, meters);
     var abandoned = verifier.verify("abandoned", "10.0.0.1", () -> false);
-    var unused = verifier.verify("shared", "10.0.0.1", () -> false);
+    var _ = verifier.verify("shared", "10.0.0.1", () -> false);
     var shared = verifier.verify("shared", "10.0.0.1", () -> true);
     verifier.start().join();
     try {

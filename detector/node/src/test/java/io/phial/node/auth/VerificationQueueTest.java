@@ -69,7 +69,7 @@ class VerificationQueueTest {
   void shouldCheckTokensOfOneAddressInParallel() throws Exception {
     CompletableFuture<Integer> second = new CompletableFuture<>();
     CompletableFuture<Integer> first = submit("10.0.0.1", 0, second::join);
-    var unused = submit("10.0.0.1", 0, () -> second.complete(2));
+    var _ = submit("10.0.0.1", 0, () -> second.complete(2));
     queue.start(2);
     assertThat(first.get()).isEqualTo(2);
   }
@@ -77,7 +77,7 @@ class VerificationQueueTest {
   @Test
   void shouldReportABacklogFromItsFirstCheckUntilItsLast() throws Exception {
     assertThat(backlog.waitingNanos(System.nanoTime())).isZero();
-    var unused = submit("10.0.0.1", 0, () -> 1);
+    var _ = submit("10.0.0.1", 0, () -> 1);
     long betweenNanos = System.nanoTime();
     CompletableFuture<Integer> last = submit("10.0.0.2", 0, () -> 2);
     assertThat(backlog.waitingNanos(betweenNanos + 1_000)).isGreaterThanOrEqualTo(1_000);
@@ -91,7 +91,7 @@ class VerificationQueueTest {
     CompletableFuture<Long> waited =
         submit("10.0.0.1", 0, this::forgery)
             .handle((none, failure) -> backlog.waitingNanos(System.nanoTime()));
-    var unused = submit("10.0.0.1", 0, this::forgery);
+    var _ = submit("10.0.0.1", 0, this::forgery);
     queue.start(1);
     assertThat(waited.get()).isZero();
   }

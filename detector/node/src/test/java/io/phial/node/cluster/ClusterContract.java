@@ -169,6 +169,7 @@ abstract class ClusterContract<C extends ViewStore> {
   }
 
   @Test
+  @SuppressWarnings("ReferenceEquality") // It must be the same context.
   void shouldCompleteOnTheCallersContext() throws Exception {
     Context caller = vertx.getOrCreateContext();
     Promise<Boolean> same = Promise.promise();

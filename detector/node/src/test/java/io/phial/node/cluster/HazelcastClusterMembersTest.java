@@ -231,6 +231,7 @@ final class HazelcastClusterMembersTest {
 
   @Test
   @Order(8)
+  @SuppressWarnings("ReferenceEquality") // It must be another instance.
   void shouldJoinAgainByItselfWhenHazelcastEnds() throws Exception {
     HazelcastInstance gone = nodes.get(1).hazelcast();
     assertThat(gone).isNotNull();

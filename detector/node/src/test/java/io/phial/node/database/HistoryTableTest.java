@@ -174,7 +174,7 @@ class HistoryTableTest {
     List<Future<?>> asked = new ArrayList<>();
     for (int i = 0; i < 33; i++) {
       asked.add(history.between("run", 0, 1, 1));
-      var unused = history.timelines(IdRanges.of("a"), 0, 1);
+      var _ = history.timelines(IdRanges.of("a"), 0, 1);
     }
     Future<Boolean> hasWaited = database.read(connection -> asked.get(1).isComplete(), true);
     end.countDown();

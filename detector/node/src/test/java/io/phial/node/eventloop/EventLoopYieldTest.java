@@ -53,7 +53,7 @@ class EventLoopYieldTest {
     try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
       Await.completed(accepted.future());
       OutputStream out = client.getOutputStream();
-      loop.runOnContext(unused -> {
+      loop.runOnContext(_ -> {
         try {
           // The byte now waits in the socket buffer.
           out.write(1);

@@ -270,7 +270,7 @@ class OverloadTest {
     Await.isTrue(() -> handled.contains("stall"));
     handled.clear();
     send(client, "beat");
-    var unused = stallEnds.completeOnTimeout(true, 50, TimeUnit.MILLISECONDS);
+    var _ = stallEnds.completeOnTimeout(true, 50, TimeUnit.MILLISECONDS);
 
     Await.isTrue(() -> handled.contains("turn"));
     assertThat(handled).startsWith("beat", "turn");

@@ -56,7 +56,7 @@ class ClientStoreTest {
   private static String writerOfLatestState(List<Row> rows) {
     return rows.stream()
         .filter(Row::hasServiceState)
-        .max(Comparator.comparing(Row::generation))
+        .max(Comparator.comparingLong(Row::generation))
         .orElseThrow()
         .node();
   }

@@ -180,7 +180,7 @@ class ShardLoopTest {
               parts.nowNanos += 5_000_000L;
             };
     for (int i = 0; i < TASKS; i++) {
-      var unused = shard.ask((clients, now) -> ran.add("query"));
+      var _ = shard.ask((clients, now) -> ran.add("query"));
       shard.offerRegistration(slow.apply("registration"));
       shard.offer(slow.apply("report"));
       shard.command(slow.apply("command"));

@@ -30,6 +30,10 @@ class QuorumMembersTest {
 
   @Test
   void shouldNotOutvoteTheOnlyNodeWithTheLatestFacts() {
+    assertReturnedNodesWait();
+  }
+
+  private void assertReturnedNodesWait() {
     for (Node node : returned) {
       assertThat(node.replicatedStore.nodes().isCaughtUp()).isFalse();
       assertThatThrownBy(() -> f.await(node.replicatedStore.read(ReplicatedStore.Quorum.MAJORITY)))
@@ -86,7 +90,7 @@ class QuorumMembersTest {
     f.pass(5_000);
 
     assertThat(empty.replicatedStore.hasMajority()).isFalse();
-    shouldNotOutvoteTheOnlyNodeWithTheLatestFacts();
+    assertReturnedNodesWait();
   }
 
   @Test

@@ -39,7 +39,7 @@ public final class PeerMonitor {
     server.start();
     for (int i = 2; i < args.length; i++) {
       String[] peer = args[i].split("=", 2);
-      var unused =
+      var _ =
           Executors.newSingleThreadScheduledExecutor()
               .scheduleWithFixedDelay(() -> poll(peer[0], peer[1]), 0, 200, TimeUnit.MILLISECONDS);
     }

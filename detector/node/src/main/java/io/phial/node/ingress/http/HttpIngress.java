@@ -293,9 +293,9 @@ public final class HttpIngress {
     sink.request(report, sinceNanos)
         .onSuccess(reply -> {
           if (reply == Reply.Status.OUTDATED && report.isRetried() && repeatsLeft > 0) {
-            own.runOnContext(unused -> repeat(request, report, repeatsLeft - 1, then));
+            own.runOnContext(_ -> repeat(request, report, repeatsLeft - 1, then));
           } else {
-            own.runOnContext(unused -> then.accept(reply));
+            own.runOnContext(_ -> then.accept(reply));
           }
         });
   }
@@ -320,34 +320,36 @@ public final class HttpIngress {
   }
 
   private void answer(HttpServerRequest request, String id, Report report, Reply reply) {
-    if (reply instanceof Reply.Applied applied) {
-      StringBuilder body = startOfReply(id);
-      if (report instanceof Report.Declaring beat) {
-        counters.beats.increment();
-        int chosen = applied.intervalMillis();
-        long millis = chosen > 0 ? chosen : beat.spec().intervalNanos() / 1_000_000;
-        if (!request.method().equals(HttpMethod.DELETE)) {
-          body.append(",\"intervalMs\":").append(millis == 0 ? "null" : Long.toString(millis));
+    switch (reply) {
+      case Reply.Applied applied -> {
+        StringBuilder body = startOfReply(id);
+        if (report instanceof Report.Declaring beat) {
+          counters.beats.increment();
+          int chosen = applied.intervalMillis();
+          long millis = chosen > 0 ? chosen : beat.spec().intervalNanos() / 1_000_000;
+          if (!request.method().equals(HttpMethod.DELETE)) {
+            body.append(",\"intervalMs\":").append(millis == 0 ? "null" : Long.toString(millis));
+          }
+        } else {
+          (report instanceof Report.Failure ? counters.gone : counters.goodbyes).increment();
         }
-      } else {
-        (report instanceof Report.Failure ? counters.gone : counters.goodbyes).increment();
+        send(request, 200, body.append('}').toString(), 0);
       }
-      send(request, 200, body.append('}').toString(), 0);
-    } else if (reply == Reply.Status.UNKNOWN) {
-      problem(request, 404, "no client " + id);
-    } else if (reply instanceof Reply.Refused refused
-        && refused.cause() == Reply.Refused.Cause.KIND) {
-      counters.refused.increment();
-      counters.logRefused(id, address(request), refused.reason());
-      problem(request, 409, refused.reason());
-    } else {
-      counters.refused.increment();
-      Reply.Refused refusal =
-          reply instanceof Reply.Refused refused
-              ? refused
-              : new Reply.Refused("busy", RETRY_MILLIS);
-      int seconds = Math.max(1, (refusal.retryAfterMillis() + 999) / 1000);
-      send(request, 503, HttpProblem.of(503, refusal.reason() + ", try again").encode(), seconds);
+      case Reply.Status.UNKNOWN -> problem(request, 404, "no client " + id);
+      case Reply.Refused refused when refused.cause() == Reply.Refused.Cause.KIND -> {
+        counters.refused.increment();
+        counters.logRefused(id, address(request), refused.reason());
+        problem(request, 409, refused.reason());
+      }
+      default -> {
+        counters.refused.increment();
+        Reply.Refused refusal =
+            reply instanceof Reply.Refused refused
+                ? refused
+                : new Reply.Refused("busy", RETRY_MILLIS);
+        int seconds = Math.max(1, (refusal.retryAfterMillis() + 999) / 1000);
+        send(request, 503, HttpProblem.of(503, refusal.reason() + ", try again").encode(), seconds);
+      }
     }
   }
 

@@ -195,7 +195,7 @@ final class MqttConnection extends RequestReplyConnection {
     dueNanos = heardNanos + parameters.limitNanos();
     isAccepted = !isHolding();
     MqttMessage connAck = OutgoingPackets.connAck(outcome.code(), outcome.properties());
-    var unused =
+    var _ =
         written(ingress.codec(parameters).write(connAck)).addListener(sent -> isAccepted = true);
   }
 
@@ -262,7 +262,7 @@ final class MqttConnection extends RequestReplyConnection {
       String reason = LineParser.reason(publish.payload().toString(StandardCharsets.UTF_8));
       // Stay connected. Most libraries would reconnect at once, and that counts as a beat.
       if (isNeverRepeated(publish)) {
-        var unused = release(from -> new Report.Failure(from, reason));
+        var _ = release(from -> new Report.Failure(from, reason));
       } else {
         reportLast(from -> new Report.Failure(from, reason));
       }
@@ -321,7 +321,7 @@ final class MqttConnection extends RequestReplyConnection {
     // A client in a quiet period is going to sleep and intends to reconnect.
     if (reason < 0x80 && hasClient() && !silent) {
       counters().goodbyes.increment();
-      var unused = release(from -> new Report.Goodbye(from, ""));
+      var _ = release(from -> new Report.Goodbye(from, ""));
     }
     close();
   }

@@ -86,7 +86,7 @@ public final class MqttIngress extends ConnectionIngress<MqttIngressOptions, Mqt
   protected void onConnection(Channel channel) {
     if (isFull()) {
       counters().connectionsRefused.increment();
-      var unused = channel.close();
+      var _ = channel.close();
       return;
     }
     MqttConnection connection = new MqttConnection(channel, this, System.nanoTime());

@@ -87,7 +87,7 @@ public final class TcpIngress extends ConnectionIngress<TcpIngressOptions, TcpCo
   }
 
   private void refuse(Channel channel) {
-    var unused =
+    var _ =
         channel
             .writeAndFlush(ByteBufUtil.writeAscii(channel.alloc(), TOO_MANY))
             .addListener(sent -> {

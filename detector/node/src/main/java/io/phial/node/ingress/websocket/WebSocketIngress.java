@@ -123,7 +123,7 @@ public final class WebSocketIngress
   protected void onConnection(Channel channel) {
     if (unnamedConnections() >= options().connectionsMax() + STRANGERS_SPARE) {
       counters().connectionsRefused.increment();
-      var unused = channel.close();
+      var _ = channel.close();
       return;
     }
     UpgradeHandler stranger = new UpgradeHandler(channel, this);

@@ -78,7 +78,7 @@ class TcpIngressTest {
     TcpIngress second = OpenIngress.tcp(vertx, OpenIngress.tcpOptions(0), sink, meters);
     Promise<Void> started = Promise.promise();
     vertx.runOnContext(
-        unused -> Future.all(first.start(), second.start()).<Void>mapEmpty().onComplete(started));
+        _ -> Future.all(first.start(), second.start()).<Void>mapEmpty().onComplete(started));
     Await.completed(started.future());
     for (TcpIngress each : List.of(first, second)) {
       try (Socket client = new Socket(InetAddress.getLoopbackAddress(), each.port())) {

@@ -298,7 +298,7 @@ class UdpIngressTest {
       Context one = nativeVertx.getOrCreateContext();
       Await.completed(small.start(List.of(one)));
       assertThat(own.get("phial_ingress_unread").functionCounter().count()).isZero();
-      one.runOnContext(unused -> {
+      one.runOnContext(_ -> {
         try {
           busy.await();
         } catch (InterruptedException e) {
@@ -391,7 +391,7 @@ class UdpIngressTest {
       assertThat(BeatCodec.session(receive())).isEqualTo(SESSION);
       assertThat(sink.specs).isEmpty();
 
-      loop.runOnContext(unused -> List.copyOf(held.tasks()).forEach(Runnable::run));
+      loop.runOnContext(_ -> List.copyOf(held.tasks()).forEach(Runnable::run));
       Await.isTrue(() -> sink.specs.size() == hellos);
     } finally {
       Await.completed(port.close());

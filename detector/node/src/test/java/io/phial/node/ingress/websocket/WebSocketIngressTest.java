@@ -155,7 +155,7 @@ class WebSocketIngressTest {
     Talk talk = connect("id=page");
     talk.socket.sendText("x".repeat(65_536), true).join();
     Await.until(() -> talk.heard, List.of("ACK"));
-    var unused = talk.socket.sendText("x".repeat(65_537), true);
+    var _ = talk.socket.sendText("x".repeat(65_537), true);
     Await.isTrue(() -> sink.calls.contains("lost page"));
   }
 
