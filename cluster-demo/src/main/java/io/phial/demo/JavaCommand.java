@@ -24,7 +24,10 @@ public final class JavaCommand {
           "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
           "--add-opens=java.management/sun.management=ALL-UNNAMED",
           "--add-opens=jdk.management/com.sun.management.internal=ALL-UNNAMED",
-          "--enable-native-access=ALL-UNNAMED");
+          "--enable-native-access=ALL-UNNAMED",
+          // As in image/node.jvm. Without it, Netty manages memory in another way than in
+          // production.
+          "-Dsun.misc.unsafe.memory.access=allow");
 
   /** A heap this large implies a heavy workload, which benefits from the optimising compiler. */
   private static final int LARGE_MEGABYTES = 1_024;
