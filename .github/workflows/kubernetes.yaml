@@ -17,6 +17,7 @@ jobs:
       - uses: actions/checkout@v6
         with: {persist-credentials: false}
       - uses: ./.github/actions/toolchain
+        with: {cache: maven}
       - uses: helm/kind-action@v1.14.0
         with: {cluster_name: kind, config: .github/kind.yaml, node_image: "kindest/node:v1.34.3", wait: 180s}
       - name: Prepare the machines

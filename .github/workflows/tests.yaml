@@ -18,6 +18,7 @@ jobs:
       - uses: actions/checkout@v6
         with: {persist-credentials: false}
       - uses: ./.github/actions/toolchain
+        with: {cache: maven}
       - run: mvn -B verify -Plint
 
   all:

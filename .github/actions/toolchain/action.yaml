@@ -1,10 +1,14 @@
 name: Toolchain
 description: Installs JDK 25, Maven 3.10 and Node.js 26.
+inputs:
+  cache:
+    description: '"maven" keeps the downloads between runs.'
+    default: ""
 runs:
   using: composite
   steps:
     - uses: actions/setup-java@v5
-      with: {distribution: temurin, java-version: 25}
+      with: {distribution: temurin, java-version: 25, cache: "${{ inputs.cache }}"}
     - uses: actions/setup-node@v6
       with: {node-version: 26}
     - shell: bash

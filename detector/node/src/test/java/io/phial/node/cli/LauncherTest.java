@@ -73,7 +73,7 @@ class LauncherTest {
       Process process = start("node");
       assertThat(process.inputReader(UTF_8).readAllAsString())
           .endsWith("my jdk/bin/java is too old: set JAVA_HOME to Java 25 or later\n");
-      assertThat(process.waitFor()).isEqualTo(1);
+      assertThat(process.waitFor()).isEqualTo(2);
     }
     for (String version : List.of("25", "25.0.3", "26-ea", "100")) {
       write("my jdk/release", "JAVA_VERSION=\"" + version + "\"\n");
