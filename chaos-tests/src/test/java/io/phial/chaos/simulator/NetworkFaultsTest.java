@@ -156,6 +156,17 @@ class NetworkFaultsTest extends ScriptedCluster {
     assertAllAliveAfterHealing(15);
   }
 
+  /** A proxy may close a connection. That proves nothing once the peer has answered again. */
+  @Property(tries = 30)
+  void shouldNotTakeAnEarlierCloseAndAFirewallForADeadProcess(@ForAll long seed) {
+    warm(seed, 2);
+    n(1).membership.onConnectionLost(n(2).id, true, n(1).clock());
+    run(0.1);
+    network(partition(List.of(n(1))).rejecting());
+    run(20);
+    assertVerdicts(DEAD).isEmpty();
+  }
+
   /** Short beats carry a 16-bit sequence number. This gap exceeds half of that range. */
   @Example
   void shouldHearANodeAgainAfterHalfADay() {

@@ -107,6 +107,27 @@ class NodeFaultsTest extends ScriptedCluster {
     assertOnly(n(2));
   }
 
+  /** The kernel closes the sockets of a killed process one by one, and its port may be the last. */
+  @Property(tries = 100)
+  void shouldKnowAKilledNodeWhosePortAcceptedTheFirstProbe(
+      @ForAll long seed, @ForAll @IntRange(min = 2, max = 6) int size) {
+    warm(seed, size);
+    n(2).pause();
+    for (SimNode node : allBut(n(2))) {
+      if (node.subjects.containsKey(n(2).id)) {
+        node.membership.onConnectionLost(n(2).id, true, node.clock());
+      }
+    }
+    run(0.03);
+    n(2).stop();
+    run(3);
+    for (SimNode node : allBut()) {
+      assertSeconds(node, n(2), DEAD).isLessThan(1.0);
+      assertRefused(node, n(2));
+    }
+    assertOnly(n(2));
+  }
+
   /** With these seeds, a survivor disputed the verdict although its own probe was refused. */
   @Example
   void shouldNotContradictADeathThatItsOwnProbeConfirms() {

@@ -386,7 +386,6 @@ public final class GossipProtocol {
 
   private void onAccepted(RosterEntry peer, long nowNanos) {
     PeerObservation watch = roster.watch(peer);
-    watch.closed = false;
     watch.accepted = true;
     watch.acceptedNanos = nowNanos;
     ObserverVote own = watch.votes.get(gossipSender.self().id());

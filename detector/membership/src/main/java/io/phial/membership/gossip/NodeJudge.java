@@ -289,7 +289,9 @@ final class NodeJudge {
     if (!enough || tally.refused < tally.neededRefused()) {
       return false;
     }
-    boolean ended = watch.closed && nowNanos - watch.closedNanos <= options.voteNanosMax();
+    // Only an answer disproves the close: the port of a dying process may accept one more probe.
+    boolean ended =
+        watch.closed && subject.hasClosed && nowNanos - watch.closedNanos <= options.voteNanosMax();
     boolean heldSilent = subject.state == PeerState.UNREACHABLE && !watch.lossState.sole;
     return ended || (heldSilent && majority.isProvenWithout(subject, nowNanos));
   }
