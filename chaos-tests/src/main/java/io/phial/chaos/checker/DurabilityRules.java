@@ -110,8 +110,16 @@ final class DurabilityRules {
             .anyMatch(it ->
                 it.fault().isOfAllNodes()
                     && !hasNewProcess(it.beginMillis(), call.endMillis())
+                    && !mayBeStored(call, it.beginMillis() + FILL_MILLIS)
                     && call.beginMillis() > it.beginMillis() + FILL_MILLIS
                     && call.endMillis() < it.beginMillis() + it.fault().lastsMillis());
+  }
+
+  /** A declaration needs no disk either if its unanswered first copy has reached one. */
+  private boolean mayBeStored(Attempt call, long fullMillis) {
+    return call.verb() == Verb.DECLARE
+        && attempts.stream()
+            .anyMatch(it -> it.call().equals(call.call()) && it.beginMillis() < fullMillis);
   }
 
   /** A new process has room again, and so has the spare node. */
