@@ -91,6 +91,7 @@ class SimCheckTest {
         "--seed 536080", // a service moves to the minority after a partition, before it has merged
         "--seed 591802", // a DEAD while a node that has just been cut off is only SUSPECT
         "--seed 590022", // a repeated declaration that the full disk has already
+        "--seed 612611", // a goodbye at a cut-off node whose clock lacks its downtime
         "--seed 93", // a DEAD device that returns while the broker is away
         "--seeds 5 --nodes 1 --clients steady --faults pauses",
         "--seeds 5 --nodes 2 --overlap 3 --clients steady --faults freeze"

@@ -164,6 +164,8 @@ public final class ClientStore {
     long clock = ServiceState.clockOf(own.state.version()) + jumpMicros;
     // The jump says nothing about a row whose writer was behind too.
     boolean isFromAhead = foreignClock > replicatedStore.clock() - jumpMicros;
+    long incarnation = other.spec().incarnation();
+    boolean isSuperseded = incarnation != 0 && incarnation < own.record.spec().incarnation();
     if (!own.record.isOver()) {
       // A stall dates an announced silence early, but its datagram has a number.
       if (!isBefore(other, own.record) || foreignClock > own.clock + jumpMicros) {
@@ -172,12 +174,12 @@ public final class ClientStore {
       clock = foreignClock + 1;
     } else if (own.record.verdict() == Verdict.LEFT
         && !other.isOver()
-        && other.spec().incarnation() != 0
-        && other.spec().incarnation() == own.record.spec().incarnation()
+        && incarnation != 0
+        && incarnation == own.record.spec().incarnation()
         && replicatedStore.mayLackStates()) {
       // An incarnation says goodbye after all its beats.
       clock = Math.max(replicatedStore.clock(), foreignClock);
-    } else if (!isFromAhead || foreignClock >= clock) {
+    } else if (!(isFromAhead || isSuperseded) || foreignClock >= clock) {
       return;
     }
     long version = ServiceState.version(clock, own.record.verdict());

@@ -26,7 +26,12 @@ class ClientStoreTest {
   }
 
   private void save(ClientStore clients, Verdict verdict) {
-    var record = new ClientRecord(ClientSpec.of("pump"), "n", verdict, 1, new byte[0]);
+    save(clients, verdict, 0);
+  }
+
+  private void save(ClientStore clients, Verdict verdict, long incarnation) {
+    ClientSpec spec = ClientSpec.of("pump").withIncarnation(incarnation);
+    var record = new ClientRecord(spec, "n", verdict, 1, new byte[0]);
     long version = ServiceState.version(clients.replicatedStore().clock(), verdict);
     var state = new ServiceState("pump", record, version, verdict == Verdict.DEAD ? version : 0);
     assertThat(clients.save(state, null, 1)).isNotEmpty();
@@ -51,6 +56,29 @@ class ClientStoreTest {
     behind.isCutOff = false;
     stores.pass(10_000);
     assertThat(writerOfLatestState(rows)).isEqualTo(isLast ? "n1" : "n2");
+  }
+
+  /** The other node's last report is older than the partition, and so than the clock's jump. */
+  @ParameterizedTest
+  @CsvSource({"LEFT, 7, true, n1", "DEAD, 7, true, n1", "LEFT, 9, true, n2", "LEFT, 7, false, n2"})
+  void shouldPutAnEndAfterAnEarlierIncarnationHoweverLongThePartitionLasts(
+      Verdict end, long otherIncarnation, boolean isLast, String winner) {
+    ReplicatedStoresFixture.Node behind = stores.node("n1");
+    behind.isCutOff = true;
+    List<Row> rows = new ArrayList<>();
+    behind.replicatedStore.listen(rows::addAll);
+    ClientStore first = start(behind);
+    ClientStore second = start(stores.node("n2", 30_000));
+    save(second, Verdict.ALIVE, otherIncarnation);
+    save(first, end, 8);
+    if (!isLast) {
+      save(second, Verdict.ALIVE, otherIncarnation);
+    }
+    stores.pass(90_000);
+
+    behind.isCutOff = false;
+    stores.pass(10_000);
+    assertThat(writerOfLatestState(rows)).isEqualTo(winner);
   }
 
   private static String writerOfLatestState(List<Row> rows) {
