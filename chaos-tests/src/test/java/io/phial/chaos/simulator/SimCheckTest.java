@@ -92,6 +92,8 @@ class SimCheckTest {
         "--seed 591802", // a DEAD while a node that has just been cut off is only SUSPECT
         "--seed 590022", // a repeated declaration that the full disk has already
         "--seed 612611", // a goodbye at a cut-off node whose clock lacks its downtime
+        "--seed 524131", // all nodes crash just after an alert has opened
+        "--seed 553242", // they crash while a cut-off node sends one
         "--seed 93", // a DEAD device that returns while the broker is away
         "--seeds 5 --nodes 1 --clients steady --faults pauses",
         "--seeds 5 --nodes 2 --overlap 3 --clients steady --faults freeze"

@@ -308,8 +308,9 @@ public final class AlertTable {
 
     /** Returns a copy that is closed, and news only to a receiver that takes it for open. */
     public SavedAlert ended() {
-      return new AlertEntry(outdated())
-          .row(alert.isOpen() ? alert.openedAtMillis() : alert.closedAtMillis());
+      AlertEntry entry = new AlertEntry(outdated());
+      entry.openedAtMillis = entry.isPending() ? beganAtMillis : entry.openedAtMillis;
+      return entry.row(alert.isOpen() ? entry.openedAtMillis : alert.closedAtMillis());
     }
 
     /**

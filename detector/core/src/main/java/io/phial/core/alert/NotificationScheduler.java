@@ -41,6 +41,12 @@ public final class NotificationScheduler {
   private static final long OVERDUE_GAP_MILLIS =
       (BlindPeriods.ALERT_PROMISE_NANOS - BlindPeriods.ALERT_AFTER_NANOS) / 3 / Nanos.MILLI;
 
+  /**
+   * A new alert is on a disk by then. If a receiver heard of it sooner, a crash could lose it, and
+   * nobody would send its end. A disk that hangs delays no message.
+   */
+  private static final long SAVED_MILLIS = 500;
+
   private static final long REPEAT_MILLIS = 60_000;
 
   /** See {@link #continueBatch}. */
@@ -223,9 +229,13 @@ public final class NotificationScheduler {
     if (pendingSinceMillis < 0 || pendingSinceMillis > nowMillis) {
       pendingSinceMillis = hasPolled && !isCutOff ? nowMillis : oldestMillis(pending, nowMillis);
     }
+    List<Notification> saved =
+        pending.stream()
+            .filter(it -> Math.abs(nowMillis - it.alert.openedAtMillis()) >= SAVED_MILLIS)
+            .toList();
     // An alert about blind time is promised within a minute, and there are only a few causes.
     boolean isUrgent =
-        pending.stream()
+        saved.stream()
             .anyMatch(n -> n.news() == Update.OPENED && n.alert().kind() == Alert.Kind.BLIND);
     boolean isBatching = nowMillis < pendingSinceMillis + BATCH_MILLIS;
     batchPolls += isBatching ? 1 : 0;
@@ -240,10 +250,13 @@ public final class NotificationScheduler {
         !isMirror
             && pending.stream().anyMatch(n -> n.news() == Update.REPEATED && isDue(n, nowMillis));
     List<Notification> due =
-        pending.stream()
+        saved.stream()
             .filter(notification -> isReminder || isProbe || isDue(notification, nowMillis))
             .sorted(Comparator.comparing(Notification::news))
             .toList();
+    if (due.isEmpty()) {
+      return due;
+    }
     sending = isMirror ? firstOfEachTenant(due) : due;
     batchPolls = 0;
     return sending;

@@ -61,6 +61,9 @@ final class AlertStore {
   /** A fact that was saved this shortly ago tells the present time of the alerts. */
   private static final long FRESH_MICROS = 2_000_000;
 
+  /** Two times of the alerts that differ by more have not been counted together. */
+  private static final long JUMP_MILLIS = 2_000;
+
   private static final int FAILED_RUNS_PER_STEP = 500;
 
   /** The closed episodes of a key that await notification, and then the present one. */
@@ -114,8 +117,8 @@ final class AlertStore {
   private final Map<String, Deliveries> heard = new HashMap<>();
   private Map<String, NotificationScheduler.State> pauses = Map.of();
 
-  /** When this node last sent an open alert to an Alertmanager, by the keys of {@link #heard}. */
-  private final Map<String, Long> mirroredAtMillis = new HashMap<>();
+  /** When this node last sent an alert to a receiver, by the keys of {@link #heard}. */
+  private final Map<String, Long> sentAtMillis = new HashMap<>();
 
   /** The kinds and subjects that other processes have changed since then. */
   private final Set<List<String>> unread = ConcurrentHashMap.newKeySet();
@@ -152,7 +155,8 @@ final class AlertStore {
   void read() {
     for (Iterator<List<String>> names = unread.iterator(); hasUnread(); ) {
       names = names.hasNext() ? names : unread.iterator();
-      List<String> name = names.next();
+      // The others are read by its time and its receivers.
+      List<String> name = unread.contains(List.of(CLOCK, "")) ? List.of(CLOCK, "") : names.next();
       unread.remove(name);
       Row fact = replicatedStore.present(name.get(0), name.get(1));
       switch (name.get(0)) {
@@ -167,15 +171,27 @@ final class AlertStore {
             unread.add(List.of(ALERT, key));
           }
         }
-        case CLOCK -> follow(fact, decode(fact, Time.class));
+        case CLOCK -> {
+          long beforeMillis = nowMillis();
+          follow(fact, decode(fact, Time.class));
+          if (Math.abs(nowMillis() - beforeMillis) > JUMP_MILLIS) {
+            sentAtMillis.replaceAll((told, incomparable) -> nowMillis());
+          }
+        }
         default -> Stream.ofNullable(fact).forEach(this::migrate);
       }
     }
   }
 
+  private long nowMillis() {
+    return clock.millis(replicatedStore.loop().nowNanos());
+  }
+
   /**
-   * Returns what a receiver has heard. Repeats to an Alertmanager are too many to save. So if one
-   * may have arrived after another node's end, it is saved now, and that end is sent again.
+   * Returns what a receiver has heard. If this node's message may have arrived after another node's
+   * end, it is saved now, and that end is sent again. The generations do not show that: repeats to
+   * an Alertmanager are too many to save, and the time of nodes that restart in a partition follows
+   * their wall clocks.
    */
   private @Nullable Deliveries readTold(String name, @Nullable Deliveries before) {
     Row fact = replicatedStore.fact(TOLD, name);
@@ -186,8 +202,10 @@ final class AlertStore {
         || (read != null && !read.hasEnded())) {
       return read;
     }
-    Long sentMillis = mirroredAtMillis.remove(name);
-    if (sentMillis == null || sentMillis + AlertSender.TIMEOUT.toMillis() < fact.generation()) {
+    Long sentMillis = sentAtMillis.remove(name);
+    if (sentMillis == null
+        || (sentMillis + AlertSender.TIMEOUT.toMillis() < fact.generation()
+            && fact.generation() < nowMillis() + JUMP_MILLIS)) {
       return read;
     }
     write(text(TOLD, name, before), Math.max(sentMillis, fact.generation() + 1));
@@ -341,7 +359,7 @@ final class AlertStore {
       // Each side of a partition opens its own episode, but a receiver knows only the key.
       own.told.forEach((episode, last) ->
           told.put(
-              last.isOpen() && !episodes.isEmpty() && !episodes.contains(episode)
+              last.awaitsEnd() && !episodes.isEmpty() && !episodes.contains(episode)
                   ? episodes.get(episodes.size() - 1)
                   : episode,
               last));
@@ -420,7 +438,7 @@ final class AlertStore {
     nextHeard.values().removeIf(own -> own.told.isEmpty());
     Map<String, Long> news = new HashMap<>();
     Map<String, Long> spoken = new HashMap<>();
-    long nowMillis = clock.millis(replicatedStore.loop().nowNanos());
+    long nowMillis = nowMillis();
     next.forEach((key, own) -> {
       if (isCertain(own) && !isCertain(alerts.get(key))) {
         news.put(key, nowMillis);
@@ -438,8 +456,9 @@ final class AlertStore {
     // In this order, no other node finds an alert gone while a receiver seems to await its end.
     boolean hasChanged =
         write(TOLD, heard, nextHeard, spoken) + write(ALERT, alerts, next, news) > 0;
-    progress.mirrored().forEach((name, sent) -> mirroredAtMillis.put(String.join(" ", name), sent));
-    mirroredAtMillis.keySet().retainAll(heard.keySet());
+    sentAtMillis.putAll(spoken);
+    progress.mirrored().forEach((name, sent) -> sentAtMillis.put(String.join(" ", name), sent));
+    sentAtMillis.keySet().retainAll(heard.keySet());
     if (hasChanged || !nextPauses.equals(pauses)) {
       pauses = nextPauses;
       write(
@@ -508,7 +527,10 @@ final class AlertStore {
     replicatedStore.write(text, generation, replicatedStore.clock());
   }
 
-  /** A removal keeps what has ended, for {@link #unended} and {@link #addEnds}. */
+  /**
+   * A removal keeps what has ended, for {@link #unended} and {@link #addEnds}. That includes a
+   * pending alert, because a cut-off node may have opened it.
+   */
   private Row.Text removal(String kind, String subject, @Nullable Object last) {
     Episodes told =
         kind.equals(TOLD) ? alerts.get(subject.substring(subject.indexOf(' ') + 1)) : null;
@@ -517,11 +539,7 @@ final class AlertStore {
     }
     List<AlertTable.SavedAlert> closed =
         last instanceof Episodes own
-            ? own.rows.stream()
-                .filter(row -> row.alert().openedAtMillis() != 0)
-                .reduce((a, b) -> b)
-                .map(AlertTable.SavedAlert::ended)
-                .stream()
+            ? own.rows.stream().reduce((a, b) -> b).map(AlertTable.SavedAlert::ended).stream()
                 .toList()
             : List.of();
     return new Row.Text(

@@ -65,6 +65,7 @@ class AlertEvaluatorTest {
     Promise<Void> answer;
 
     boolean losesAnswers;
+    Runnable onMessage = () -> {};
 
     /** Whether it has yet to notice that it is cut off. */
     boolean countsOnMajority;
@@ -88,6 +89,7 @@ class AlertEvaluatorTest {
                 body.lines()
                     .filter(line -> !line.matches("( +runbook: )?http.*"))
                     .forEach((receiver.name().equals("chat") ? chat : pager)::add);
+                onMessage.run();
                 return (answer == null ? Future.succeededFuture() : answer.future())
                     .map(new ReceiverClient.Answer(200, "", 0));
               },
@@ -201,6 +203,13 @@ class AlertEvaluatorTest {
           .forEach(node -> stores.await(node.evaluator.turn()));
     }
     return chat.stream().map(line -> line.replaceFirst("^([^:]*:[^:]*):.*", "$1")).toList();
+  }
+
+  private void passUntilPagerHears(String text) {
+    for (int i = 0; i < 120 && pager.stream().noneMatch(it -> it.contains(text)); i++) {
+      pass(1);
+    }
+    assertThat(pager).anyMatch(it -> it.contains(text));
   }
 
   @Test
@@ -519,6 +528,70 @@ class AlertEvaluatorTest {
     nodes.get(id).process.isCutOff = false;
     assertThat(pass(30)).isEmpty();
     assertThat(pager).last().asString().contains("had already closed");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"n1", "n3"})
+  void shouldCloseAgainWhatACutOffNodeHasToldWhileTheOthersRestartedAheadOfIt(String id)
+      throws Exception {
+    List<String> others = new ArrayList<>(List.of("n1", "n2", "n3"));
+    for (String one : others) {
+      new Node(one, 0);
+    }
+    others.remove(id);
+    set("pump", Health.DEAD);
+    pass(15);
+    Node apart = nodes.get(id);
+    apart.process.isCutOff = true;
+    apart.process.isFrozen = true;
+    apart.clients = Map.of("pump", Health.DEAD);
+    others.forEach(one -> nodes.get(one).process.kill());
+    for (String one : others) {
+      new Node(one, DAY_MILLIS);
+    }
+    set("pump", Health.WELL);
+    assertThat(pass(90)).last().asString().startsWith("RESOLVED");
+    apart.process.isFrozen = false;
+    pass(20);
+    assertThat(pager).last().asString().contains("pump").doesNotContain("\"closed\"");
+
+    apart.clients = clients;
+    apart.process.isCutOff = false;
+    pass(60);
+    assertThat(pager).singleElement().asString().contains("pump", "\"closed\"");
+  }
+
+  @Test
+  void shouldEndAnAlertThatWasSentJustBeforeACrash() throws Exception {
+    Node node = new Node("n1", 0);
+    pass(5);
+    node.onMessage = node.process::kill;
+    node.blindness =
+        List.of(new ProlongedBlindness(BlindCause.BROKER_AWAY, 0, true, 45_000, 0, List.of()));
+    passUntilPagerHears("broker-away");
+
+    new Node("n1", 0);
+    pass(90);
+    assertThat(pager).last().asString().contains("\"closed\"");
+  }
+
+  @Test
+  void shouldEndAnAlertThatTheOthersHaveDroppedWhileItWasPending() throws Exception {
+    new Node("n1", 0);
+    Node apart = new Node("n2", 0);
+    pass(5);
+    apart.problems = NodeProblem.Cause.LOG.of(List.of("cannot write the log"));
+    events++;
+    pass(3);
+    apart.process.isCutOff = true;
+    apart.answer = Promise.promise();
+    passUntilPagerHears("cannot write");
+    stores.pass(500);
+    apart.process.kill();
+
+    new Node("n2", 0);
+    pass(120);
+    assertThat(pager).anyMatch(it -> it.contains("cannot write") && it.contains("\"closed\""));
   }
 
   @Test
