@@ -128,6 +128,31 @@ class NodeFaultsTest extends ScriptedCluster {
     assertOnly(n(2));
   }
 
+  /** The close can overtake the answers that the node sends as it wakes. */
+  @Property(tries = 500)
+  void shouldKnowTheOtherNodeOfTwoIfItIsKilledJustAfterAPause(@ForAll long seed) {
+    start(seed, 2, GossipOptions.defaults(), new Profile("jitter", 1, 3, 0, 0, 0, 0, 1e8));
+    run(15 + cluster.random.nextDouble(5));
+    n(2).pause();
+    run(2);
+    n(2).resume();
+    run(cluster.random.nextDouble(0.05));
+    n(2).kill();
+    run(10);
+    assertThat(member(n(1), n(2)).state()).isEqualTo(DEAD);
+  }
+
+  @Property(tries = 30)
+  void shouldKnowTheOtherNodeOfTwoIfItIsKilledAfterItHasHeardNothing(@ForAll long seed) {
+    warm(seed, 2);
+    network(cut((from, to) -> from == n(1)));
+    run(30);
+    heal();
+    n(2).kill();
+    run(10);
+    assertThat(member(n(1), n(2)).state()).isEqualTo(DEAD);
+  }
+
   /** With these seeds, a survivor disputed the verdict although its own probe was refused. */
   @Example
   void shouldNotContradictADeathThatItsOwnProbeConfirms() {

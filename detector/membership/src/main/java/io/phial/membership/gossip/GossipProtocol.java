@@ -411,8 +411,7 @@ public final class GossipProtocol {
       return;
     }
     if (closed && wasInReach(peer, nowNanos)) {
-      pinger.ping(peer, nowNanos);
-      peer.hasClosed = true;
+      pinger.onClosed(peer, nowNanos);
       judge.probe(peer, nowNanos);
     }
     if (!peer.observed) {

@@ -289,9 +289,12 @@ final class NodeJudge {
     if (!enough || tally.refused < tally.neededRefused()) {
       return false;
     }
-    // Only an answer disproves the close: the port of a dying process may accept one more probe.
+    // Only an accepted probe and an answer together disprove the close. The port of a dying process
+    // may accept one more probe, and its last answer may arrive after the close.
+    boolean isDisproved =
+        watch.accepted && watch.acceptedNanos - watch.closedNanos >= 0 && !subject.hasClosed;
     boolean ended =
-        watch.closed && subject.hasClosed && nowNanos - watch.closedNanos <= options.voteNanosMax();
+        watch.closed && !isDisproved && nowNanos - watch.closedNanos <= options.voteNanosMax();
     boolean heldSilent = subject.state == PeerState.UNREACHABLE && !watch.lossState.sole;
     return ended || (heldSilent && majority.isProvenWithout(subject, nowNanos));
   }

@@ -100,6 +100,19 @@ final class Pinger {
     sendIfDue(peer, nowNanos);
   }
 
+  /** Pings a peer that has closed its connection. The close may have overtaken its last answers. */
+  void onClosed(RosterEntry peer, long nowNanos) {
+    if (!peer.hasClosed) {
+      // After a pause, it answers many pings at once.
+      boolean mayOwe =
+          peer.pings > 0
+              || (peer.isConfirmed && nowNanos - peer.confirmedNanos < options.tickNanos());
+      peer.staleUntilNanos = nowNanos + (mayOwe ? options.tickNanos() : 0);
+    }
+    ping(peer, nowNanos);
+    peer.hasClosed = true;
+  }
+
   /** Pings all peers, unless it has just done so. */
   void pingAllUnlessBusy(long nowNanos) {
     wantsAll |= nowNanos - allNanos >= 0;
@@ -148,7 +161,8 @@ final class Pinger {
       peer.answeredNanos = atNanos;
       peer.relay = null;
     }
-    if (peer.isPinged && atNanos - peer.firstPingNanos >= 0) {
+    boolean isStale = peer.hasClosed && atNanos - peer.staleUntilNanos < 0;
+    if (peer.isPinged && atNanos - peer.firstPingNanos >= 0 && !isStale) {
       peer.noteRoundTrip(nowNanos - peer.firstPingNanos);
       peer.askers.forEach(asker -> tellReached(asker, List.of(peer.hash)));
       confirm(peer, nowNanos);

@@ -78,6 +78,9 @@ final class RosterEntry {
   /** The peer has closed its connection, as an exiting process does, and not answered since. */
   boolean hasClosed;
 
+  /** While it {@link #hasClosed}, an answer before this time may have been sent before that. */
+  long staleUntilNanos;
+
   /** Its port has refused a connection since then. */
   boolean isRefused;
 
