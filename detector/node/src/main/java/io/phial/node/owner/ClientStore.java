@@ -181,6 +181,9 @@ public final class ClientStore {
       clock = Math.max(replicatedStore.clock(), foreignClock);
     } else if (!(isFromAhead || isSuperseded) || foreignClock >= clock) {
       return;
+    } else if (!isFromAhead) {
+      // The jump may be a third node's error, and must not put the end after a later incarnation.
+      clock = foreignClock + 1;
     }
     long version = ServiceState.version(clock, own.record.verdict());
     long failure = own.record.verdict() == Verdict.DEAD ? version : 0;

@@ -12,6 +12,7 @@ import io.phial.node.replication.ReplicatedStoresFixture;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -34,7 +35,9 @@ class ClientStoreTest {
     var record = new ClientRecord(spec, "n", verdict, 1, new byte[0]);
     long version = ServiceState.version(clients.replicatedStore().clock(), verdict);
     var state = new ServiceState("pump", record, version, verdict == Verdict.DEAD ? version : 0);
-    assertThat(clients.save(state, null, 1)).isNotEmpty();
+    // A verdict stays in the history, so it reaches the others even if it has been superseded.
+    var text = new Row.Text("client", "pump", verdict.name(), "{}");
+    assertThat(clients.save(state, text, 1)).isNotEmpty();
     stores.pass(2_000);
   }
 
@@ -79,6 +82,32 @@ class ClientStoreTest {
     behind.isCutOff = false;
     stores.pass(10_000);
     assertThat(writerOfLatestState(rows)).isEqualTo(winner);
+  }
+
+  @Test
+  void shouldNotPutAGoodbyeAfterALaterIncarnationWhenAThirdClockIsWrong() {
+    var n1 = stores.node("n1");
+    var n2 = stores.node("n2", 30_000);
+    var n3 = stores.node("n3", 30_000);
+    List.of(n1, n2, n3).forEach(node -> node.isCutOff = true);
+    List<Row> rows = new ArrayList<>();
+    n1.replicatedStore.listen(rows::addAll);
+    ClientStore first = start(n1);
+    ClientStore second = start(n2);
+    save(start(n3), Verdict.ALIVE, 7);
+    save(first, Verdict.LEFT, 8);
+    save(second, Verdict.SUSPECT, 9);
+    stores.pass(60_000);
+    n3 = stores.node("n3", 3_600_000);
+    n3.isCutOff = true;
+    start(n3);
+
+    n1.isCutOff = false;
+    n3.isCutOff = false;
+    stores.pass(5_000);
+    n2.isCutOff = false;
+    stores.pass(10_000);
+    assertThat(writerOfLatestState(rows)).isEqualTo("n2");
   }
 
   private static String writerOfLatestState(List<Row> rows) {
