@@ -43,7 +43,7 @@ public final class NotificationScheduler {
 
   /**
    * A new alert is on a disk by then. If a receiver heard of it sooner, a crash could lose it, and
-   * nobody would send its end. A disk that hangs delays no message.
+   * nobody would send its end. Blind time does not wait, because its node may stall again.
    */
   private static final long SAVED_MILLIS = 500;
 
@@ -160,6 +160,7 @@ public final class NotificationScheduler {
   private boolean isCutOff;
   private boolean isCatchingUp;
   private boolean hasFailed;
+  private boolean awaitsDisk;
   private long holdUntilMillis;
   private long pendingSinceMillis = -1;
   private int batchPolls;
@@ -229,13 +230,9 @@ public final class NotificationScheduler {
     if (pendingSinceMillis < 0 || pendingSinceMillis > nowMillis) {
       pendingSinceMillis = hasPolled && !isCutOff ? nowMillis : oldestMillis(pending, nowMillis);
     }
-    List<Notification> saved =
-        pending.stream()
-            .filter(it -> Math.abs(nowMillis - it.alert.openedAtMillis()) >= SAVED_MILLIS)
-            .toList();
     // An alert about blind time is promised within a minute, and there are only a few causes.
     boolean isUrgent =
-        saved.stream()
+        pending.stream()
             .anyMatch(n -> n.news() == Update.OPENED && n.alert().kind() == Alert.Kind.BLIND);
     boolean isBatching = nowMillis < pendingSinceMillis + BATCH_MILLIS;
     batchPolls += isBatching ? 1 : 0;
@@ -245,12 +242,22 @@ public final class NotificationScheduler {
     if (nowMillis < notBeforeMillis || !(isUrgent || isTime)) {
       return List.of();
     }
+    Predicate<Notification> isUnsaved =
+        it ->
+            it.alert.kind() != Alert.Kind.BLIND
+                && Math.abs(nowMillis - it.alert.openedAtMillis()) < SAVED_MILLIS;
+    // The message waits once, because a chat's next one is half a minute away.
+    awaitsDisk = !awaitsDisk && !isUrgent && pending.stream().anyMatch(isUnsaved);
+    if (awaitsDisk) {
+      return List.of();
+    }
     // One reminder covers all open alerts, so that they do not each get their own.
     boolean isReminder =
         !isMirror
             && pending.stream().anyMatch(n -> n.news() == Update.REPEATED && isDue(n, nowMillis));
     List<Notification> due =
-        saved.stream()
+        pending.stream()
+            .filter(isUnsaved.negate())
             .filter(notification -> isReminder || isProbe || isDue(notification, nowMillis))
             .sorted(Comparator.comparing(Notification::news))
             .toList();

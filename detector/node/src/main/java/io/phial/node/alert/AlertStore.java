@@ -3,6 +3,7 @@ package io.phial.node.alert;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.phial.common.FairShares;
+import io.phial.common.LruMap;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertClock;
 import io.phial.core.alert.AlertTable;
@@ -64,6 +65,7 @@ final class AlertStore {
   /** Two times of the alerts that differ by more have not been counted together. */
   private static final long JUMP_MILLIS = 2_000;
 
+  private static final int ENDS_MAX = 1_024;
   private static final int FAILED_RUNS_PER_STEP = 500;
 
   /** The closed episodes of a key that await notification, and then the present one. */
@@ -83,9 +85,15 @@ final class AlertStore {
       return told.values().stream().anyMatch(NotificationScheduler.Delivered::awaitsEnd);
     }
 
-    boolean hasEnded() {
-      return told.values().stream()
-          .allMatch(it -> it.news() == NotificationScheduler.Update.CLOSED);
+    /** Returns a copy by which the receiver must hear again, whether the alert is open or not. */
+    Deliveries doubted() {
+      Map<Long, NotificationScheduler.Delivered> copy = new HashMap<>(told);
+      copy.replaceAll((episode, it) ->
+          it.news() == NotificationScheduler.Update.OPENED
+              ? new NotificationScheduler.Delivered(
+                  NotificationScheduler.Update.MUTED, 0, 0, it.isWarning())
+              : it);
+      return new Deliveries(Map.copyOf(copy));
     }
   }
 
@@ -119,6 +127,9 @@ final class AlertStore {
 
   /** When this node last sent an alert to a receiver, by the keys of {@link #heard}. */
   private final Map<String, Long> sentAtMillis = new HashMap<>();
+
+  /** Likewise for the latest ends, whose keys {@link #heard} has dropped. */
+  private final Map<String, Long> endedAtMillis = new LruMap<>(ENDS_MAX);
 
   /** The kinds and subjects that other processes have changed since then. */
   private final Set<List<String>> unread = ConcurrentHashMap.newKeySet();
@@ -171,13 +182,7 @@ final class AlertStore {
             unread.add(List.of(ALERT, key));
           }
         }
-        case CLOCK -> {
-          long beforeMillis = nowMillis();
-          follow(fact, decode(fact, Time.class));
-          if (Math.abs(nowMillis() - beforeMillis) > JUMP_MILLIS) {
-            sentAtMillis.replaceAll((told, incomparable) -> nowMillis());
-          }
-        }
+        case CLOCK -> follow(fact, decode(fact, Time.class));
         default -> Stream.ofNullable(fact).forEach(this::migrate);
       }
     }
@@ -188,28 +193,36 @@ final class AlertStore {
   }
 
   /**
-   * Returns what a receiver has heard. If this node's message may have arrived after another node's
-   * end, it is saved now, and that end is sent again. The generations do not show that: repeats to
-   * an Alertmanager are too many to save, and the time of nodes that restart in a partition follows
-   * their wall clocks.
+   * Returns what a receiver has heard. If one node has sent an alert and another its end, and this
+   * node's message may have arrived last, the receiver must hear again. The generations do not show
+   * that: repeats to an Alertmanager are too many to save, and the time of nodes that restart in a
+   * partition follows their wall clocks.
    */
   private @Nullable Deliveries readTold(String name, @Nullable Deliveries before) {
     Row fact = replicatedStore.fact(TOLD, name);
     Deliveries read = decode(replicatedStore.present(TOLD, name), Deliveries.class);
-    if (fact == null
-        || before == null
-        || !before.awaitsEnd()
-        || (read != null && !read.hasEnded())) {
+    boolean wasOpen = before != null && before.awaitsEnd();
+    Deliveries open = !wasOpen ? read : hasEnded(read) ? before : null;
+    if (fact == null || open == null || !open.awaitsEnd()) {
       return read;
     }
-    Long sentMillis = sentAtMillis.remove(name);
+    Long sentMillis = (wasOpen ? sentAtMillis : endedAtMillis).remove(name);
+    long wayMillis = wasOpen ? AlertSender.TIMEOUT.toMillis() : 0;
     if (sentMillis == null
-        || (sentMillis + AlertSender.TIMEOUT.toMillis() < fact.generation()
+        || (sentMillis + wayMillis < fact.generation()
             && fact.generation() < nowMillis() + JUMP_MILLIS)) {
       return read;
     }
-    write(text(TOLD, name, before), Math.max(sentMillis, fact.generation() + 1));
-    return before;
+    write(
+        text(TOLD, name, open.doubted()),
+        Math.max(Math.min(sentMillis, nowMillis()), fact.generation() + 1));
+    return open.doubted();
+  }
+
+  private static boolean hasEnded(@Nullable Deliveries own) {
+    return own == null
+        || own.told.values().stream()
+            .allMatch(it -> it.news() == NotificationScheduler.Update.CLOSED);
   }
 
   /**
@@ -245,17 +258,24 @@ final class AlertStore {
   private void follow(@Nullable Row fact, @Nullable Time time) {
     if (fact == null || time == null) {
       return;
-    } else if (replicatedStore.millisBeforeStart(fact) < 0
+    }
+    long beforeMillis = nowMillis();
+    long ageMillis = (replicatedStore.clock() - fact.clock()) / 1_000;
+    if (replicatedStore.millisBeforeStart(fact) < 0
         // A migrated fact is old, but looks fresh until the logical clock has started.
         && !replicatedStore.isOwn(fact)
         && replicatedStore.clock() - fact.clock() < FRESH_MICROS) {
-      long ageMillis = (replicatedStore.clock() - fact.clock()) / 1_000;
       clock.follow(time.clockMillis + ageMillis, replicatedStore.loop().nowNanos());
     } else {
       clock.resume(
           time.clockMillis,
           replicatedStore.epochMillis() - time.epochMillis,
           replicatedStore.loop().nowNanos());
+    }
+    if (Math.abs(nowMillis() - beforeMillis) > JUMP_MILLIS) {
+      long leadMillis = time.clockMillis + ageMillis - beforeMillis;
+      sentAtMillis.replaceAll((name, sentMillis) -> sentMillis + leadMillis);
+      endedAtMillis.replaceAll((name, sentMillis) -> sentMillis + leadMillis);
     }
     pauses = time.pauses;
   }
@@ -456,7 +476,8 @@ final class AlertStore {
     // In this order, no other node finds an alert gone while a receiver seems to await its end.
     boolean hasChanged =
         write(TOLD, heard, nextHeard, spoken) + write(ALERT, alerts, next, news) > 0;
-    sentAtMillis.putAll(spoken);
+    spoken.forEach(
+        (name, sent) -> (hasEnded(heard.get(name)) ? endedAtMillis : sentAtMillis).put(name, sent));
     progress.mirrored().forEach((name, sent) -> sentAtMillis.put(String.join(" ", name), sent));
     sentAtMillis.keySet().retainAll(heard.keySet());
     if (hasChanged || !nextPauses.equals(pauses)) {

@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -65,7 +66,7 @@ class AlertEvaluatorTest {
     Promise<Void> answer;
 
     boolean losesAnswers;
-    Runnable onMessage = () -> {};
+    Consumer<String> onMessage = body -> {};
 
     /** Whether it has yet to notice that it is cut off. */
     boolean countsOnMajority;
@@ -89,7 +90,7 @@ class AlertEvaluatorTest {
                 body.lines()
                     .filter(line -> !line.matches("( +runbook: )?http.*"))
                     .forEach((receiver.name().equals("chat") ? chat : pager)::add);
-                onMessage.run();
+                onMessage.accept(body);
                 return (answer == null ? Future.succeededFuture() : answer.future())
                     .map(new ReceiverClient.Answer(200, "", 0));
               },
@@ -203,6 +204,13 @@ class AlertEvaluatorTest {
           .forEach(node -> stores.await(node.evaluator.turn()));
     }
     return chat.stream().map(line -> line.replaceFirst("^([^:]*:[^:]*):.*", "$1")).toList();
+  }
+
+  private void restartTogether(List<String> ids, long aheadMillis) throws ConfigException {
+    ids.forEach(id -> nodes.get(id).process.kill());
+    for (String id : ids) {
+      new Node(id, aheadMillis);
+    }
   }
 
   private void passUntilPagerHears(String text) {
@@ -545,10 +553,7 @@ class AlertEvaluatorTest {
     apart.process.isCutOff = true;
     apart.process.isFrozen = true;
     apart.clients = Map.of("pump", Health.DEAD);
-    others.forEach(one -> nodes.get(one).process.kill());
-    for (String one : others) {
-      new Node(one, DAY_MILLIS);
-    }
+    restartTogether(others, DAY_MILLIS);
     set("pump", Health.WELL);
     assertThat(pass(90)).last().asString().startsWith("RESOLVED");
     apart.process.isFrozen = false;
@@ -561,18 +566,96 @@ class AlertEvaluatorTest {
     assertThat(pager).singleElement().asString().contains("pump", "\"closed\"");
   }
 
-  @Test
-  void shouldEndAnAlertThatWasSentJustBeforeACrash() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {20, 21, 22, 23})
+  void shouldEndAnAlertThatWasSentJustBeforeACrash(int secondsApart) throws Exception {
     Node node = new Node("n1", 0);
     pass(5);
-    node.onMessage = node.process::kill;
-    node.blindness =
-        List.of(new ProlongedBlindness(BlindCause.BROKER_AWAY, 0, true, 45_000, 0, List.of()));
-    passUntilPagerHears("broker-away");
+    node.onMessage =
+        body -> {
+          if (body.contains("cannot write") && body.contains("labels")) {
+            node.process.kill();
+          }
+        };
+    node.problems = NodeProblem.Cause.LOG.of(List.of("cannot write the log"));
+    events++;
+    pass(secondsApart);
+    // The new alert may open just as the message about this one is due.
+    set("pump", Health.DEAD);
+    passUntilPagerHears("cannot write");
 
     new Node("n1", 0);
     pass(90);
-    assertThat(pager).last().asString().contains("\"closed\"");
+    assertThat(pager).anyMatch(it -> it.contains("cannot write") && it.contains("\"closed\""));
+  }
+
+  @Test
+  void shouldTellOfBlindTimeInTheOnlyStepBetweenTwoPauses() throws Exception {
+    Node node = new Node("n1", 0);
+    pass(5);
+    node.process.isFrozen = true;
+    pass(50);
+    node.process.isFrozen = false;
+    node.blindness =
+        List.of(new ProlongedBlindness(BlindCause.STALL, 9, true, 50_000, 0, List.of()));
+    assertThat(pass(1)).isNotEmpty();
+  }
+
+  @Test
+  void shouldNotSpendTheChatsMessageOnTheRestOfABurstWhileANewAlertIsSaved() throws Exception {
+    Node node = new Node("n1", 0);
+    pass(5);
+    node.process.isCutOff = true;
+    IntStream.range(0, 12).forEach(i -> set("web/pod-" + i, Health.DEAD));
+    assertThat(pass(35)).isNotEmpty();
+    set("web/pod-late", Health.DEAD);
+    assertThat(pass(12)).isEmpty();
+    set("db", Health.DEAD);
+    assertThat(pass(15)).contains("ALERT: db");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3, 4, 5})
+  void shouldTellOfARelapseOnlyOnceWhenTheNodeThatToldTheFirstOutageReturns(int secondsBefore)
+      throws Exception {
+    Node first = new Node("n2", 0);
+    set("pump", Health.DEAD);
+    pass(15);
+    new Node("n1", 0);
+    new Node("n3", 0);
+    pass(30);
+    first.process.isFrozen = true;
+    restartTogether(List.of("n1", "n3"), 60_000);
+    set("pump", Health.WELL);
+    assertThat(pass(600)).singleElement().asString().startsWith("RESOLVED");
+
+    set("pump", Health.DEAD);
+    assertThat(pass(secondsBefore)).isEmpty();
+    first.process.isFrozen = false;
+    assertThat(pass(60)).containsExactly("ALERT: pump");
+  }
+
+  @Test
+  void shouldTellOfARelapseThatACutOffNodeWithItsTimeAheadTakesForTold() throws Exception {
+    for (String id : List.of("n1", "n2", "n3")) {
+      new Node(id, 0);
+    }
+    pass(5);
+    nodes.get("n2").process.isFrozen = true;
+    restartTogether(List.of("n1", "n3"), 3_600_000);
+    pass(45);
+    nodes.get("n2").process.isFrozen = false;
+    pass(3);
+    nodes.get("n1").process.isCutOff = true;
+    set("pump", Health.DEAD);
+    pass(40);
+    set("pump", Health.WELL);
+    assertThat(pass(60)).singleElement().asString().startsWith("RESOLVED");
+
+    nodes.get("n1").process.isCutOff = false;
+    pass(2);
+    set("pump", Health.DEAD);
+    assertThat(pass(60)).containsExactly("ALERT: pump");
   }
 
   @Test
