@@ -167,6 +167,21 @@ class NetworkFaultsTest extends ScriptedCluster {
     assertVerdicts(DEAD).isEmpty();
   }
 
+  /** The pause has caused a probe just before the close. */
+  @Property(tries = 50)
+  void shouldNotTakeACloseAfterAPauseAndAFirewallForADeadProcess(@ForAll long seed) {
+    warm(seed, 2);
+    n(2).pause();
+    run(1 + cluster.random.nextDouble(2));
+    n(2).resume();
+    run(0.01 + cluster.random.nextDouble(0.1));
+    n(1).membership.onConnectionLost(n(2).id, true, n(1).clock());
+    run(1.5);
+    network(partition(List.of(n(1))).rejecting());
+    run(20);
+    assertVerdicts(DEAD).isEmpty();
+  }
+
   /** Short beats carry a 16-bit sequence number. This gap exceeds half of that range. */
   @Example
   void shouldHearANodeAgainAfterHalfADay() {

@@ -410,6 +410,10 @@ public final class GossipProtocol {
     if (peer == null || peer.isGone()) {
       return;
     }
+    if (closed && peer.watch != null) {
+      // Only a probe that follows the close can disprove it.
+      peer.watch.probed = false;
+    }
     if (closed && wasInReach(peer, nowNanos)) {
       pinger.onClosed(peer, nowNanos);
       judge.probe(peer, nowNanos);
