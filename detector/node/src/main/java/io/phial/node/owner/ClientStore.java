@@ -192,6 +192,10 @@ public final class ClientStore {
             new ServiceState(id, own.record, version, failure),
             null,
             replicatedStore.epochMillis());
+    if (isSuperseded && !isFromAhead) {
+      // A further node may have a later state of the earlier incarnation.
+      ends.computeIfPresent(id, (same, end) -> end.record == own.record ? own : end);
+    }
   }
 
   /** Whether a running service's record rests on an earlier datagram of the same session. */

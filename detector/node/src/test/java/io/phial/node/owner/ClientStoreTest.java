@@ -110,6 +110,26 @@ class ClientStoreTest {
     assertThat(writerOfLatestState(rows)).isEqualTo("n2");
   }
 
+  @Test
+  void shouldPutAFailureAfterWhatTwoNodesKnowOfAnEarlierIncarnation() {
+    var n1 = stores.node("n1");
+    var n3 = stores.node("n3", 30_000);
+    List.of(n1, n3).forEach(node -> node.isCutOff = true);
+    List<Row> rows = new ArrayList<>();
+    n1.replicatedStore.listen(rows::addAll);
+    ClientStore first = start(n1);
+    save(start(stores.node("n2", 30_000)), Verdict.SUSPECT, 7);
+    save(start(n3), Verdict.ALIVE, 7);
+    save(first, Verdict.DEAD, 8);
+    stores.pass(90_000);
+
+    n1.isCutOff = false;
+    stores.pass(3_000);
+    n3.isCutOff = false;
+    stores.pass(10_000);
+    assertThat(writerOfLatestState(rows)).isEqualTo("n1");
+  }
+
   private static String writerOfLatestState(List<Row> rows) {
     return rows.stream()
         .filter(Row::hasServiceState)
