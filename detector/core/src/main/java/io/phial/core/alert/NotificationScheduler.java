@@ -43,7 +43,8 @@ public final class NotificationScheduler {
 
   /**
    * A new alert is on a disk by then. If a receiver heard of it sooner, a crash could lose it, and
-   * nobody would send its end. Blind time does not wait, because its node may stall again.
+   * nobody would send its end. A message about blind time does not wait, because its node may stall
+   * again.
    */
   private static final long SAVED_MILLIS = 500;
 
@@ -243,11 +244,9 @@ public final class NotificationScheduler {
       return List.of();
     }
     Predicate<Notification> isUnsaved =
-        it ->
-            it.alert.kind() != Alert.Kind.BLIND
-                && Math.abs(nowMillis - it.alert.openedAtMillis()) < SAVED_MILLIS;
+        it -> !isUrgent && Math.abs(nowMillis - it.alert.openedAtMillis()) < SAVED_MILLIS;
     // The message waits once, because a chat's next one is half a minute away.
-    awaitsDisk = !awaitsDisk && !isUrgent && pending.stream().anyMatch(isUnsaved);
+    awaitsDisk = !awaitsDisk && pending.stream().anyMatch(isUnsaved);
     if (awaitsDisk) {
       return List.of();
     }

@@ -283,10 +283,11 @@ public final class AlertEvaluator {
     if (!facts.hasUnread() && !isTakingOver) {
       return Future.succeededFuture(false);
     }
-    // An answer that came after this would be lost, and its alert would never be closed.
+    // An answer that came after this would be lost. Its alert would never be closed, or two nodes
+    // that evaluate would send its message again and again.
     Future<?> answered =
         isEvaluating
-            ? replicatedStore.loop().within(STALL_NANOS / Nanos.MILLI, settled())
+            ? replicatedStore.loop().within(AlertSender.TIMEOUT.toMillis(), settled())
             : Future.succeededFuture();
     return answered.transform(done -> port.compute(() -> readFacts(isTakingOver)));
   }

@@ -54,6 +54,7 @@ class AlertEvaluatorTest {
   private final List<String> pager = new ArrayList<>();
   private List<HealthSurvey.Group> groups = List.of();
   private long events;
+  private long answerMillis;
   private boolean areSlotsMoving;
 
   private final class Node implements AlertEvaluator.Port {
@@ -91,7 +92,9 @@ class AlertEvaluatorTest {
                     .filter(line -> !line.matches("( +runbook: )?http.*"))
                     .forEach((receiver.name().equals("chat") ? chat : pager)::add);
                 onMessage.accept(body);
-                return (answer == null ? Future.succeededFuture() : answer.future())
+                Future<Void> taken =
+                    answerMillis == 0 ? Future.succeededFuture() : process.timer(answerMillis);
+                return (answer == null ? taken : answer.future())
                     .map(new ReceiverClient.Answer(200, "", 0));
               },
               () -> "http://page",
@@ -599,6 +602,34 @@ class AlertEvaluatorTest {
     node.blindness =
         List.of(new ProlongedBlindness(BlindCause.STALL, 9, true, 50_000, 0, List.of()));
     assertThat(pass(1)).isNotEmpty();
+  }
+
+  @Test
+  void shouldTellOfAClientWhoseAlertOpensWithOneAboutBlindTime() throws Exception {
+    Node node = new Node("n1", 0);
+    pass(5);
+    set("pump", Health.DEAD);
+    pass(3);
+    node.blindness =
+        List.of(new ProlongedBlindness(BlindCause.STALL, 9, true, 50_000, 0, List.of()));
+    assertThat(pass(10)).contains("ALERT: pump");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {6, 14})
+  void shouldNotFloodASlowReceiverWhileTwoNodesEvaluate(int secondsApart) throws Exception {
+    answerMillis = 5_000;
+    new Node("n1", 0);
+    Node second = new Node("n2", 0);
+    set("pump", Health.DEAD);
+    pass(20);
+    second.losesAnswers = true;
+    pass(100);
+    second.problems = NodeProblem.Cause.LOG.of(List.of("cannot write the log"));
+    events++;
+    pass(secondsApart);
+    set("pump", Health.WELL);
+    assertThat(pass(300)).hasSizeBetween(1, 5);
   }
 
   @Test
