@@ -194,7 +194,7 @@ public final class ClientStore {
             replicatedStore.epochMillis());
     if (isSuperseded && !isFromAhead) {
       // A further node may have a later state of the earlier incarnation.
-      ends.computeIfPresent(id, (same, end) -> end.record == own.record ? own : end);
+      ends.computeIfPresent(id, (same, end) -> end.state.version() == version ? own : end);
     }
   }
 
