@@ -119,6 +119,7 @@ final class DurabilityRules {
   private boolean mayBeStored(Attempt call, long fullMillis) {
     return call.verb() == Verb.DECLARE
         && attempts.stream()
+            .filter(Attempt::isUnsure)
             .anyMatch(it -> it.call().equals(call.call()) && it.beginMillis() < fullMillis);
   }
 
