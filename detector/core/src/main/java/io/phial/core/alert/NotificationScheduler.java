@@ -42,9 +42,9 @@ public final class NotificationScheduler {
       (BlindPeriods.ALERT_PROMISE_NANOS - BlindPeriods.ALERT_AFTER_NANOS) / 3 / Nanos.MILLI;
 
   /**
-   * A new alert is on a disk by then. If a receiver heard of it sooner, a crash could lose it, and
-   * nobody would send its end. A message about blind time does not wait, because its node may stall
-   * again.
+   * A working disk has a new alert after this time. If a receiver heard of it sooner, a crash could
+   * lose it, and nobody would send its end. A message about blind time does not wait, because its
+   * node may stall again.
    */
   private static final long SAVED_MILLIS = 500;
 
@@ -245,7 +245,7 @@ public final class NotificationScheduler {
     }
     Predicate<Notification> isUnsaved =
         it -> !isUrgent && Math.abs(nowMillis - it.alert.openedAtMillis()) < SAVED_MILLIS;
-    // The message waits once, because a chat's next one is half a minute away.
+    // The whole message waits one step. Left out, a new alert would reach a chat 30 s later.
     awaitsDisk = !awaitsDisk && pending.stream().anyMatch(isUnsaved);
     if (awaitsDisk) {
       return List.of();

@@ -78,7 +78,7 @@ final class RosterEntry {
   /** The peer has closed its connection, as an exiting process does, and not answered since. */
   boolean hasClosed;
 
-  /** While it {@link #hasClosed}, an answer before this time may have been sent before that. */
+  /** An answer that arrives before this time may be older than the close, so it does not count. */
   long staleUntilNanos;
 
   /** Its port has refused a connection since then. */

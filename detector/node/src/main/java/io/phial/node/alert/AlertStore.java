@@ -62,7 +62,7 @@ final class AlertStore {
   /** A fact that was saved this shortly ago tells the present time of the alerts. */
   private static final long FRESH_MICROS = 2_000_000;
 
-  /** Two times of the alerts that differ by more have not been counted together. */
+  /** If two nodes' times of the alerts differ by more, their generations prove no order. */
   private static final long JUMP_MILLIS = 2_000;
 
   private static final int ENDS_MAX = 1_024;
@@ -85,7 +85,9 @@ final class AlertStore {
       return told.values().stream().anyMatch(NotificationScheduler.Delivered::awaitsEnd);
     }
 
-    /** Returns a copy by which the receiver must hear again, whether the alert is open or not. */
+    /**
+     * Returns a copy that makes the sender tell the receiver again, be the alert open or closed.
+     */
     Deliveries doubted() {
       Map<Long, NotificationScheduler.Delivered> copy = new HashMap<>(told);
       copy.replaceAll((episode, it) ->
@@ -166,7 +168,7 @@ final class AlertStore {
   void read() {
     for (Iterator<List<String>> names = unread.iterator(); hasUnread(); ) {
       names = names.hasNext() ? names : unread.iterator();
-      // The others are read by its time and its receivers.
+      // The clock comes first, because reading the other facts needs its time and its receivers.
       List<String> name = unread.contains(List.of(CLOCK, "")) ? List.of(CLOCK, "") : names.next();
       unread.remove(name);
       Row fact = replicatedStore.present(name.get(0), name.get(1));
