@@ -92,6 +92,7 @@ class SimCheckTest {
         "--seed 591802", // a DEAD while a node that has just been cut off is only SUSPECT
         "--seed 590022", // a repeated declaration that the full disk has already
         "--seed 612611", // a goodbye at a cut-off node whose clock lacks its downtime
+        "--seed 571434", // a process starts after a DEAD that the clock has left in the future
         "--seed 524131", // all nodes crash just after an alert has opened
         "--seed 553242", // they crash while a cut-off node sends one
         "--seed 93", // a DEAD device that returns while the broker is away

@@ -1205,10 +1205,13 @@ public final class Owner {
       actions.endedRuns(id).forEach((run, age) -> precedence.onRunEnded(id, run, nowNanos - age));
       long stepMillis = actions.clockStepMillis(id);
       row = restore(record, stepMillis, returnNanos, nowNanos);
-      if (row == Shard.NONE && record.verdict() == Verdict.DEAD) {
+      if (row != Shard.NONE) {
+        restorePrecedence(record, stepMillis, nowNanos);
+        if (stepMillis != 0) {
+          shard.onClockStep(row, stepMillis);
+        }
+      } else if (record.verdict() == Verdict.DEAD) {
         actions.onJobEvicted(id);
-      } else if (row != Shard.NONE && stepMillis != 0) {
-        shard.onClockStep(row, stepMillis);
       }
       saveChanges(nowNanos);
     }
@@ -1343,13 +1346,17 @@ public final class Owner {
     }
     ClientRecord timed = latest == null ? record : latest.applyTo(record);
     long clock = ServiceState.clockOf(latest == null ? version : latest.version());
-    int row = restore(timed, stepBackMillis(timed, clock, nowNanos), returnNanos, nowNanos);
+    long stepMillis = stepBackMillis(timed, clock, nowNanos);
+    // A jump of the logical clock must not shorten an announced silence or a retention.
+    boolean isBeating = !timed.isOver() && timed.quietUntilEpochMillis() == 0;
+    int row = restore(timed, isBeating ? stepMillis : 0, returnNanos, nowNanos);
     if (row == Shard.NONE) {
       if (record.verdict() != Verdict.LEFT) {
         actions.onNoRoom(record.spec().id());
       }
       return;
     }
+    restorePrecedence(timed, stepMillis, nowNanos);
     shard
         .versions()
         .set(row, latest == null ? version : ServiceState.version(clock, record.verdict()));
@@ -1367,15 +1374,17 @@ public final class Owner {
   }
 
   /**
-   * If a saved beat lies in the future, the wall clock has stepped back. Returns that negative
-   * step, or 0. It is measured by the logical clock, which may jump, so announced silences are left
-   * alone.
+   * If a saved report or death lies in the future, the wall clock has stepped back. Returns that
+   * negative step, or 0. It is measured by the logical clock of the last report, which may jump.
    */
-  private long stepBackMillis(ClientRecord record, long beatClock, long nowNanos) {
-    long aheadMillis = record.lastSeenEpochMillis() - actions.epochMillisAt(nowNanos);
-    boolean isBeating = !record.isOver() && record.quietUntilEpochMillis() == 0;
-    return isBeating && aheadMillis > MajorityWallClock.APART_MILLIS_MAX
-        ? -aheadMillis - Math.max(0, actions.clockAt(nowNanos) - beatClock) / 1_000
+  private long stepBackMillis(ClientRecord record, long reportClock, long nowNanos) {
+    long nowMillis = actions.epochMillisAt(nowNanos);
+    long reportMillis = Math.max(record.lastSeenEpochMillis(), record.statedEpochMillis());
+    LastVerdict last = record.last();
+    long endMillis = last != null && record.isOver() ? last.atEpochMillis() : 0;
+    long ageMillis = Math.max(0, actions.clockAt(nowNanos) - reportClock) / 1_000;
+    return Math.max(reportMillis, endMillis) - nowMillis > MajorityWallClock.APART_MILLIS_MAX
+        ? Math.min(0, nowMillis - ageMillis - reportMillis)
         : 0;
   }
 
@@ -1405,16 +1414,21 @@ public final class Owner {
     isRestoring = false;
     if (row != Shard.NONE) {
       actions.onRestored(record);
-      LastVerdict last = record.last();
-      long statedNanos = ClientRecord.nanosSince(record.statedEpochMillis(), epochMillis);
-      long decidedNanos =
-          ClientRecord.nanosSince(last == null ? 0 : last.atEpochMillis(), epochMillis);
-      if (statedNanos < Report.AGE_NANOS_MAX) {
-        precedence.onRestored(record.spec().id(), nowNanos - statedNanos);
-      } else if (record.verdict() == Verdict.DEAD && decidedNanos < Report.AGE_NANOS_MAX) {
-        precedence.onDeath(record.spec().id(), nowNanos - decidedNanos);
-      }
     }
     return row;
+  }
+
+  /** Notes a record's last durable report or death, so that no older report can undo it. */
+  private void restorePrecedence(ClientRecord record, long stepMillis, long nowNanos) {
+    long epochMillis = actions.epochMillisAt(nowNanos) - stepMillis;
+    LastVerdict last = record.last();
+    long statedNanos = ClientRecord.nanosSince(record.statedEpochMillis(), epochMillis);
+    long decidedNanos =
+        ClientRecord.nanosSince(last == null ? 0 : last.atEpochMillis(), epochMillis);
+    if (statedNanos < Report.AGE_NANOS_MAX) {
+      precedence.onRestored(record.spec().id(), nowNanos - statedNanos);
+    } else if (record.verdict() == Verdict.DEAD && decidedNanos < Report.AGE_NANOS_MAX) {
+      precedence.onDeath(record.spec().id(), nowNanos - decidedNanos);
+    }
   }
 }

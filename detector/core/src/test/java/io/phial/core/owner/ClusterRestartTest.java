@@ -7,7 +7,10 @@ import static io.phial.common.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Verdict;
 import io.phial.core.record.ClientRecord;
+import io.phial.core.record.Evidence;
+import io.phial.core.record.LastVerdict;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Report;
 import io.phial.protocol.FailedCheck;
@@ -15,6 +18,8 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the minute in which clients may look for a restarted cluster. */
 class ClusterRestartTest {
@@ -53,6 +58,22 @@ class ClusterRestartTest {
     assertDeadAfter(60);
     assertThat(f.lastEvent().change().onset().knownUntilNanos() - beatNanos)
         .isBetween(0L, 2 * SECOND);
+  }
+
+  /** The new process has connected while the node started, so its opening has waited for 3 s. */
+  @ParameterizedTest
+  @CsvSource({"DEAD, 3600000", "DEAD, 14000", "LEFT, 3600000"})
+  void shouldTakeAnOpeningThatFollowsAnEndFromTheFuture(Verdict end, long aheadMillis) {
+    long seenMillis = f.n1.epochMillisAt(f.now - 15 * SECOND) + aheadMillis;
+    boolean isDead = end == DEAD;
+    long endMillis = seenMillis + (isDead ? 8_000 : 0);
+    var last = new LastVerdict(endMillis, end, isDead ? Evidence.SILENCE : Evidence.GOODBYE, "");
+    var record = new ClientRecord(tcp(1), "n1", end, seenMillis, new byte[0]);
+    f.receive(record.with(end, last, isDead ? 0 : endMillis), 15_000);
+
+    f.n3.connect(tcp(2), 3 * SECOND);
+
+    assertThat(f.verdict()).isEqualTo(ALIVE);
   }
 
   @Test
