@@ -1,5 +1,7 @@
 package io.phial.node.owner;
 
+import static io.phial.common.Nanos.MILLI;
+
 import io.phial.Verdict;
 import io.phial.common.LruMap;
 import io.phial.core.owner.Owner;
@@ -60,11 +62,8 @@ public final class ClientStore {
     void run(ObjLongConsumer<Takeover> task);
   }
 
-  /**
-   * A saved goodbye, failure or announced silence, with what the logical clock showed at that
-   * instant.
-   */
-  private record End(ServiceState state, ClientRecord record, long atNanos, long clock) {}
+  /** A goodbye, failure or announced silence, with when it was reported and when it was saved. */
+  private record End(long version, ClientRecord record, long reportNanos, long savedNanos) {}
 
   private final ReplicatedStore replicatedStore;
   private final Loop loop;
@@ -145,9 +144,10 @@ public final class ClientStore {
   }
 
   /**
-   * Keeps an end after earlier beats, even if this node has started with a clock that is behind. A
-   * node that it has just met may bring those beats, and take the client's slot before any owner
-   * has seen both states.
+   * Keeps an end after earlier reports, even if this node has started with a clock that is behind.
+   * A node that it has just met may bring those, and take the client's slot before any owner has
+   * seen both states. The ages of two reports give their order, whatever the clocks show. But the
+   * end of one process must not hide what is known of the next.
    */
   private void repeatEnd(Row foreign) {
     String id = foreign.text().subject();
@@ -155,47 +155,54 @@ public final class ClientStore {
     ClientRecord other = own == null ? null : decode(foreign);
     if (own == null
         || other == null
-        || foreign.generation() <= own.state.version()
+        || foreign.generation() <= own.version
         || !ends.remove(id, own)) {
       return;
     }
-    long foreignClock = ServiceState.clockOf(foreign.generation());
-    long jumpMicros = replicatedStore.clockAt(own.atNanos) - own.clock;
-    long clock = ServiceState.clockOf(own.state.version()) + jumpMicros;
-    // The jump says nothing about a row whose writer was behind too.
-    boolean isFromAhead = foreignClock > replicatedStore.clock() - jumpMicros;
-    long incarnation = other.spec().incarnation();
-    boolean isSuperseded = incarnation != 0 && incarnation < own.record.spec().incarnation();
+    long leadNanos = MILLI * reportAgeMillis(foreign, other) - (loop.nowNanos() - own.reportNanos);
+    long clock = ServiceState.clockOf(foreign.generation());
+    long incarnation = own.record.spec().incarnation();
     if (!own.record.isOver()) {
       // A stall dates an announced silence early, but its datagram has a number.
-      if (!isBefore(other, own.record) || foreignClock > own.clock + jumpMicros) {
+      if (!isBefore(other, own.record) || clock > replicatedStore.clockAt(own.savedNanos)) {
         return;
       }
-      clock = foreignClock + 1;
     } else if (own.record.verdict() == Verdict.LEFT
         && !other.isOver()
         && incarnation != 0
-        && incarnation == own.record.spec().incarnation()
+        && incarnation == other.spec().incarnation()
         && replicatedStore.mayLackStates()) {
       // An incarnation says goodbye after all its beats.
-      clock = Math.max(replicatedStore.clock(), foreignClock);
-    } else if (!(isFromAhead || isSuperseded) || foreignClock >= clock) {
+      clock = Math.max(replicatedStore.clock(), clock);
+    } else if (leadNanos > 0 && (incarnation == 0 || other.spec().incarnation() <= incarnation)) {
+      clock += leadNanos / 1_000;
+    } else {
       return;
-    } else if (!isFromAhead) {
-      // The jump may be a third node's error, and must not put the end after a later incarnation.
-      clock = foreignClock + 1;
     }
-    long version = ServiceState.version(clock, own.record.verdict());
+    long version = ServiceState.version(clock + 1, own.record.verdict());
     long failure = own.record.verdict() == Verdict.DEAD ? version : 0;
     var _ =
         save(
             new ServiceState(id, own.record, version, failure),
             null,
             replicatedStore.epochMillis());
-    if (isSuperseded && !isFromAhead) {
-      // A further node may have a later state of the earlier incarnation.
-      ends.computeIfPresent(id, (same, end) -> end.state.version() == version ? own : end);
-    }
+    // A further node may have a later state that is still older than this end.
+    var repeated = new End(version, own.record, own.reportNanos, own.savedNanos);
+    ends.computeIfPresent(id, (_, end) -> end.version == version ? repeated : end);
+  }
+
+  /**
+   * Returns a lower bound of the age of the report that a state rests on. A row's age lacks the
+   * time for which its holder was down. The silence before the row was written is the shorter of
+   * what the two clocks show, because either can jump.
+   */
+  private long reportAgeMillis(Row state, ClientRecord record) {
+    long logicalMillis = (state.clock() - ServiceState.clockOf(state.generation())) / 1_000;
+    long wallMillis =
+        state.atMillis() - Math.max(record.lastSeenEpochMillis(), record.statedEpochMillis());
+    return replicatedStore.runningMillis()
+        - state.bornMillis()
+        + Math.max(0, Math.min(logicalMillis, wallMillis));
   }
 
   /** Whether a running service's record rests on an earlier datagram of the same session. */
@@ -233,7 +240,9 @@ public final class ClientStore {
             || state.failure() == state.version()
             || (record.quietUntilEpochMillis() != 0 && record.sequence() != 0))) {
       long nowNanos = loop.nowNanos();
-      ends.put(state.id(), new End(state, record, nowNanos, replicatedStore.clockAt(nowNanos)));
+      long ageMicros = replicatedStore.clockAt(nowNanos) - ServiceState.clockOf(state.version());
+      long reportNanos = nowNanos - 1_000 * Math.max(0, ageMicros);
+      ends.put(state.id(), new End(state.version(), record, reportNanos, nowNanos));
     } else {
       ends.remove(state.id());
     }

@@ -63,8 +63,16 @@ class ClientStoreTest {
 
   /** The other node's last report is older than the partition, and so than the clock's jump. */
   @ParameterizedTest
-  @CsvSource({"LEFT, 7, true, n1", "DEAD, 7, true, n1", "LEFT, 9, true, n2", "LEFT, 7, false, n2"})
-  void shouldPutAnEndAfterAnEarlierIncarnationHoweverLongThePartitionLasts(
+  @CsvSource({
+    "LEFT, 7, true, n1",
+    "DEAD, 7, true, n1",
+    "LEFT, 0, true, n1",
+    "DEAD, 8, true, n1",
+    "LEFT, 9, true, n2",
+    "LEFT, 7, false, n2",
+    "LEFT, 0, false, n2"
+  })
+  void shouldPutAnEndAfterAnEarlierReportHoweverLongThePartitionLasts(
       Verdict end, long otherIncarnation, boolean isLast, String winner) {
     ReplicatedStoresFixture.Node behind = stores.node("n1");
     behind.isCutOff = true;
@@ -77,6 +85,33 @@ class ClientStoreTest {
     if (!isLast) {
       save(second, Verdict.ALIVE, otherIncarnation);
     }
+    stores.pass(90_000);
+
+    behind.isCutOff = false;
+    stores.pass(10_000);
+    assertThat(writerOfLatestState(rows)).isEqualTo(winner);
+  }
+
+  /** The goodbye came 10 s before the other side's DEAD, which rests on a beat of the given age. */
+  @ParameterizedTest
+  @CsvSource({"15000, 0, n1", "5000, 0, n2", "5000, 20000, n2"})
+  void shouldCompareAGoodbyeWithTheLastBeatBeforeADeathBySilence(
+      long silenceMillis, long jumpMillis, String winner) {
+    ReplicatedStoresFixture.Node behind = stores.node("n1");
+    behind.isCutOff = true;
+    List<Row> rows = new ArrayList<>();
+    behind.replicatedStore.listen(rows::addAll);
+    ClientStore first = start(behind);
+    ClientStore second = start(stores.node("n2", 60_000));
+    save(first, Verdict.LEFT);
+    stores.pass(8_000);
+    long nowMillis = second.replicatedStore().epochMillis();
+    long clock = second.replicatedStore().clock() - 1_000 * (silenceMillis + jumpMillis);
+    var dead =
+        new ClientRecord(
+            ClientSpec.of("pump"), "n2", Verdict.DEAD, nowMillis - silenceMillis, new byte[0]);
+    var state = new ServiceState("pump", dead, ServiceState.version(clock, Verdict.DEAD), 0);
+    assertThat(second.save(state, null, nowMillis)).isNotEmpty();
     stores.pass(90_000);
 
     behind.isCutOff = false;
