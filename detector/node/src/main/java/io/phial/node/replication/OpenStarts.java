@@ -17,7 +17,11 @@ import java.util.TreeMap;
 final class OpenStarts {
   private static final String KEY = "starts";
 
-  /** A job whose runs all hang must not grow. It keeps the first start and the latest ones. */
+  /**
+   * A job whose runs all hang must not grow. It keeps the first start and the latest ones. The
+   * second stands for all that were dropped, and has the lead of the earliest of them. So a success
+   * in between cannot make the next hang late.
+   */
   private static final int STARTS_MAX = 16;
 
   /** The lead of each start, by its logical clock. */
@@ -65,7 +69,9 @@ final class OpenStarts {
       leads.putIfAbsent(clock, leadMillis);
     }
     if (leads.size() > STARTS_MAX) {
-      leads.remove(leads.higherKey(leads.firstKey()));
+      Map.Entry<Long, Long> dropped = leads.higherEntry(leads.firstKey());
+      leads.remove(dropped.getKey());
+      leads.merge(leads.higherKey(dropped.getKey()), dropped.getValue(), Math::max);
     }
   }
 

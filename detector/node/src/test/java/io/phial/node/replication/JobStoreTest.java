@@ -691,6 +691,26 @@ final class JobStoreTest {
     return job(verdict).with(verdict, null, nodes.get(0).replicatedStore.epochMillis() - agoMillis);
   }
 
+  /** The row cannot list that start any more, so the run counts from the success before it. */
+  @Test
+  void shouldNotReportAHangLateIfMoreStartsFollowTheSuccessThanARowLists() {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.get(2).isCutOff = true;
+    long old = start(facts.get(2), 0);
+    long success = 0;
+    for (int second = 1; second <= 40; second++) {
+      stores.pass(500);
+      if (second == 5) {
+        success = nodes.get(0).replicatedStore.epochMillis();
+        facts.get(0).save(timed(Verdict.ALIVE, success, success, 0), run(Step.SUCCESS));
+      }
+      stores.pass(500);
+      start(facts.get(2), old);
+    }
+
+    assertAfterMerge(facts, Verdict.ALIVE, success);
+  }
+
   @Test
   void shouldEndTheLateCopyOfAFailureWithItsRepeat() {
     List<JobStore> facts = threeNodesWithAJob();
