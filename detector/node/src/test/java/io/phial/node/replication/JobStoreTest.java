@@ -437,7 +437,60 @@ final class JobStoreTest {
     stores.pass(3_000);
   }
 
-  /** A purge of any prefix drops all removals, and old ones go by themselves. */
+  /** The node that returns was stopped, so nobody has waited for it. */
+  @Test
+  void shouldNotCountFromAStartOfAForgottenJobAfterAnotherPrefixWasPurged() {
+    List<JobStore> facts = threeNodesWithAJob();
+    start(facts.get(0), 0);
+    stores.pass(3_000);
+    stores.await(nodes.get(2).replicatedStore.leave());
+    nodes.get(2).kill();
+    facts.get(0).remove("backup");
+    purge("other");
+    JobStore owner = restart("n1", 0);
+    stores.pass(30_000);
+    long next = start(owner, 0);
+    JobStore returned = restart("n3", 0);
+
+    assertAfterMerge(List.of(owner, facts.get(1), returned), Verdict.ALIVE, next);
+  }
+
+  private void purge(String prefix) {
+    ReplicatedStore store = nodes.get(0).replicatedStore;
+    store.declare(new Row.Text(JobStore.PURGE, prefix, "", "{}"));
+    stores.pass(5_000);
+    store.dropRemovals();
+    stores.pass(5_000);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"backup", "other"})
+  void shouldNotLetTheVerdictOfACutOffNodeBringBackAForgottenJobAfterAPurge(String prefix) {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.get(2).isCutOff = true;
+    facts.get(0).remove("backup");
+    purge(prefix);
+    facts.get(2).save(job(Verdict.DEAD), List.of());
+    nodes.get(2).isCutOff = false;
+    stores.pass(30_000);
+
+    assertThat(facts).noneMatch(it -> it.contains("backup"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"backup", "back*", "*", ""})
+  void shouldDropTheRemovalOfAJobOnceItsOwnPrefixIsPurged(String prefix) {
+    threeNodesWithAJob().get(0).remove("backup");
+    purge("other");
+    purge("back");
+    assertThat(nodes).allMatch(it -> it.replicatedStore.fact(JobStore.JOB, "backup") != null);
+
+    purge(prefix);
+    stores.pass(600_000);
+    assertThat(nodes).allMatch(it -> it.replicatedStore.fact(JobStore.JOB, "backup") == null);
+  }
+
+  /** A purge drops removals, and old ones go by themselves. */
   @ParameterizedTest
   @CsvSource({"backup, 0", "other, 0", "other, 1", ", 7"})
   void shouldNotCountFromAStartOfAJobWhoseRemovalWasDropped(String prefix, long days) {
