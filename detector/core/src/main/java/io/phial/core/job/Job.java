@@ -246,9 +246,10 @@ public final class Job {
     job.declare(record.spec());
     long runMillisMax = job.longestRunNanos() / MILLI;
     boolean isDead = job.hasFailed(successMillis, firstStartMillis, startedMillis);
-    if (isDead && expected != null) {
+    if (expected != null) {
       job.declare(record.spec().withSchedule(expected));
-      isDead = job.hasFailed(successMillis, firstStartMillis, startedMillis);
+      runMillisMax = Math.max(runMillisMax, job.longestRunNanos() / MILLI);
+      isDead &= job.hasFailed(successMillis, firstStartMillis, startedMillis);
     }
     LastVerdict last = record.last();
     boolean hasHung =

@@ -75,8 +75,11 @@ public final class JobStore {
   /** The key of the logical clock at which a row was written, if its own clock is older. */
   private static final String WRITTEN = "writtenClock";
 
-  /** The key of the logical clock of the expectation by which a job has just become DEAD. */
+  /** The key of the logical clock of the expectation by which silence has made a job DEAD. */
   private static final String EXPECTED = "expectedClock";
+
+  /** The key of the logical clock of that verdict. Both stay until a run ends. */
+  private static final String JUDGED = "judgedClock";
 
   /** The key that says that another node called the job DEAD, because it knew of no start. */
   private static final String MISSED = "missed";
@@ -119,7 +122,8 @@ public final class JobStore {
   /**
    * The details of the fact {@code result}.
    *
-   * @param successMillis in Unix time; 0 after a failure
+   * @param successMillis in Unix time; 0 after a failure. For a job that has missed its first run,
+   *     it is the start of the schedule.
    * @param startMillis of the first run after that success, in Unix time; or 0
    * @param runs the clock at which each of the latest named runs ended, by incarnation
    */
@@ -272,7 +276,7 @@ public final class JobStore {
     return record;
   }
 
-  /** Corrects a record by the last result and by the starts that its writer did not know. */
+  /** Corrects a record by the result, the starts and the edit that its writer did not know. */
   private ClientRecord corrected(ClientRecord record, Row job, @Nullable Schedule expected) {
     String id = record.spec().id();
     Row end = replicatedStore.present(RESULT, id);
@@ -283,15 +287,17 @@ public final class JobStore {
       return record;
     }
     long firstMillis = startsOf(job).firstMillis(record.startedEpochMillis());
-    // A DEAD for a missed run is wrong exactly if another node took that run's start in time.
+    boolean hasMissedEdit = expected != null && hasMissedEdit(job);
+    // A DEAD for a missed run is wrong exactly if some node took that run's start in time.
     boolean isInDoubt =
-        result.clock == afterClock && detail(job, record.isOver() ? STEP : MISSED, -1) != -1;
+        result.clock == afterClock
+            && (hasMissedEdit || detail(job, record.isOver() ? STEP : MISSED, -1) != -1);
     if (result.successMillis != 0 && (result.clock > afterClock || isInDoubt)) {
       long[] others = {result.startMillis, Math.max(firstMillis, result.successMillis)};
       return Job.afterSuccess(record, expected, result.successMillis, others);
     }
     boolean isLate = record.lastSeenEpochMillis() - firstMillis >= ROUNDING_MILLIS;
-    return isLate && OpenStarts.areIn(job) && !record.isOver()
+    return isLate && OpenStarts.areIn(job) && (hasMissedEdit || !record.isOver())
         ? Job.afterEarlierStart(record, expected, firstMillis)
         : record;
   }
@@ -412,11 +418,12 @@ public final class JobStore {
       }
       starts.writeTo(json);
     }
-    if (reports.isEmpty()
-        && record.verdict() == Verdict.DEAD
-        && before != null
-        && !isDead(before)) {
-      json.put(EXPECTED, expectedClock(id));
+    if (record.verdict() == Verdict.DEAD && before != null && end == null) {
+      if (reports.isEmpty() && !isDead(before)) {
+        json.put(EXPECTED, expectedClock(id)).put(JUDGED, replicatedStore.clock());
+      } else if (detail(before, JUDGED, 0) != 0) {
+        Stream.of(EXPECTED, JUDGED).forEach(key -> json.put(key, detail(before, key, 0)));
+      }
     }
     // Without a report, the row's clock does not tell when it was written.
     String details =
@@ -448,7 +455,7 @@ public final class JobStore {
     rows.add(replicatedStore.write(new Row.Text(JOB, id, state, details), generation, clock));
     if (!reports.isEmpty() && !isRetired) {
       // This comes last, because it makes a repeat of the run void.
-      rows.addAll(writeResult(record, reports, end, clock));
+      rows.addAll(writeResult(record, before, reports, end, clock));
     }
     // After a start, the owner may still lack a failure that another node has.
     if (isRetired) {
@@ -470,7 +477,11 @@ public final class JobStore {
   }
 
   private List<Row> writeResult(
-      ClientRecord record, List<JobReport> reports, @Nullable JobReport end, long clock) {
+      ClientRecord record,
+      @Nullable Row jobBefore,
+      List<JobReport> reports,
+      @Nullable JobReport end,
+      long clock) {
     String id = record.spec().id();
     Row before = replicatedStore.fact(RESULT, id);
     Result last = Result.of(before);
@@ -489,6 +500,10 @@ public final class JobStore {
     } else if (last.successMillis != 0 && last.startMillis == 0) {
       long successMillis = last.successMillis + stepMillis(before);
       next = new Result(last.clock, successMillis, startMillis, last.runs);
+    } else if (last.clock == 0 && jobBefore != null && hasMissedRun(jobBefore)) {
+      // A start erases since when the first run was due. That DEAD may have to be judged again.
+      next =
+          new Result(detail(jobBefore, AFTER, 0), reportMillis(jobBefore), startMillis, Map.of());
     } else {
       return List.of();
     }
@@ -591,7 +606,7 @@ public final class JobStore {
     long editClock = expectedClock(job.text().subject());
     return isDead(job)
         && detail(job, EXPECTED, Long.MAX_VALUE) < editClock
-        && detail(job, WRITTEN, 0) - editClock > 1_000 * ROUNDING_MILLIS;
+        && detail(job, JUDGED, 0) - editClock > 1_000 * ROUNDING_MILLIS;
   }
 
   private long expectedClock(String id) {
@@ -620,6 +635,10 @@ public final class JobStore {
 
   private static boolean isDead(Row job) {
     return job.text().state().equals(Verdict.DEAD.name());
+  }
+
+  private static boolean hasMissedRun(Row job) {
+    return detail(job, JUDGED, 0) != 0 && !OpenStarts.areIn(job);
   }
 
   private static boolean followSameResult(Row job, Row other) {

@@ -54,11 +54,17 @@ final class JobStoreTest {
         .containsOnly(Verdict.DEAD);
   }
 
-  private List<JobStore> threeNodesWithAJob() {
+  private List<JobStore> threeNodes() {
     nodes = List.of(stores.node("n1"), stores.node("n2"), stores.node("n3"));
     var facts =
         nodes.stream().map(it -> new JobStore(it.replicatedStore, 60 * SECOND, ids -> {})).toList();
     nodes.forEach(ReplicatedStoresFixture.Node::start);
+    stores.pass(5_000);
+    return facts;
+  }
+
+  private List<JobStore> threeNodesWithAJob() {
+    List<JobStore> facts = threeNodes();
     facts.get(0).save(job(Verdict.ALIVE), run(Step.SUCCESS));
     stores.pass(5_000);
     facts.forEach(it -> it.take("backup", null));
@@ -336,11 +342,7 @@ final class JobStoreTest {
   @ParameterizedTest
   @CsvSource({"true, UNKNOWN", "false, DEAD"})
   void shouldUndoSuchAVerdictAboutAJobThatHasNeverRun(boolean isAhead, Verdict verdict) {
-    nodes = List.of(stores.node("n1"), stores.node("n2"), stores.node("n3"));
-    var facts =
-        nodes.stream().map(it -> new JobStore(it.replicatedStore, 60 * SECOND, ids -> {})).toList();
-    nodes.forEach(ReplicatedStoresFixture.Node::start);
-    stores.pass(5_000);
+    List<JobStore> facts = threeNodes();
     nodes.get(2).isCutOff = !isAhead;
     long since = nodes.get(2).epochMillis();
     JobStore owner = facts.get(2);
@@ -408,6 +410,46 @@ final class JobStoreTest {
     editIf(when.startsWith("after"));
 
     assertAfterMerge(facts, verdict, success);
+  }
+
+  /** The cut-off node calls the job DEAD by its old schedule, and takes a start 10 s later. */
+  @ParameterizedTest
+  @CsvSource({
+    "SUCCESS, 110, 600, true, ALIVE, 120",
+    "SUCCESS, 110, 105, true, DEAD, 120", // The start is late by the new interval too.
+    "SUCCESS, 110, 600, false, DEAD, 120", // The edit follows the verdict.
+    "START, 50, 600, true, ALIVE, 0",
+    "START, 50, 55, true, DEAD, 60", // The first run had hung by the second start.
+    "START, 50, 600, false, DEAD, 60",
+    ", 110, 600, true, ALIVE, 120", // The job has never run.
+    ", 110, 105, true, DEAD, 120"
+  })
+  void shouldJudgeByTheEditThatANodeHadMissedAlthoughItHasTakenAStartSince(
+      Step last, long deadSecond, long seconds, boolean isEarly, Verdict verdict, long since) {
+    List<JobStore> facts = threeNodes();
+    long origin = nodes.get(0).replicatedStore.epochMillis();
+    long started = last == Step.START ? origin : 0;
+    Verdict first = last == null ? Verdict.UNKNOWN : Verdict.ALIVE;
+    facts.get(0).save(timed(first, origin, origin, started), last == null ? List.of() : run(last));
+    stores.pass(3_000);
+    facts.get(2).take("backup", null);
+    nodes.get(2).isCutOff = true;
+    editIf(isEarly);
+    stores.pass(1_000 * deadSecond - 6_000);
+    long death = origin + 1_000 * deadSecond;
+    facts.get(2).save(timed(Verdict.DEAD, death, origin, started), List.of());
+    stores.pass(7_000);
+    editIf(!isEarly);
+    facts.get(2).save(timed(Verdict.DEAD, death, death + 10_000, death + 10_000), run(Step.START));
+    nodes.get(2).isCutOff = false;
+    stores.pass(30_000);
+
+    var edited = new Schedule("", "", seconds * SECOND, 10 * SECOND, seconds * SECOND);
+    for (JobStore store : facts) {
+      ClientRecord job = store.take("backup", edited);
+      assertThat(job.verdict()).isEqualTo(verdict);
+      assertThat(job.lastSeenEpochMillis()).isCloseTo(origin + 1_000 * since, within(100L));
+    }
   }
 
   /** An edit that makes a run due at once restarts the schedule, which no record shows. */
@@ -515,11 +557,7 @@ final class JobStoreTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void shouldCountFromTheFirstStartOfAJobThatBothSidesHaveRegistered(boolean isAfterPurge) {
-    nodes = List.of(stores.node("n1"), stores.node("n2"), stores.node("n3"));
-    var facts =
-        nodes.stream().map(it -> new JobStore(it.replicatedStore, 60 * SECOND, ids -> {})).toList();
-    nodes.forEach(ReplicatedStoresFixture.Node::start);
-    stores.pass(5_000);
+    List<JobStore> facts = threeNodes();
     nodes.get(2).isCutOff = true;
     long first = start(facts.get(0), 0);
     stores.pass(5_000);
@@ -592,19 +630,31 @@ final class JobStoreTest {
     assertAfterMerge(List.of(facts.get(0), facts.get(2)), Verdict.ALIVE, first);
   }
 
-  /** The job is due 100 s after its success, and DEAD 10 s later. */
+  /** The job is due 100 s after its success or its declaration, and DEAD 10 s later. */
   @ParameterizedTest
-  @CsvSource({"100, ALIVE, 100", "112, DEAD, 120"})
+  @CsvSource({
+    "true, 100, ALIVE, 100",
+    "true, 112, DEAD, 120",
+    "false, 100, ALIVE, 100",
+    "false, 112, DEAD, 120"
+  })
   void shouldEndADeadForAMissedRunThatTheOtherSideSawStartInTime(
-      long firstSecond, Verdict verdict, long sinceSecond) {
-    List<JobStore> facts = threeNodesWithAJob();
+      boolean hasRun, long firstSecond, Verdict verdict, long sinceSecond) {
+    List<JobStore> facts = threeNodes();
     long success = nodes.get(0).replicatedStore.epochMillis();
-    facts.get(0).save(timed(Verdict.ALIVE, success, success, 0), run(Step.SUCCESS));
+    facts
+        .get(0)
+        .save(
+            timed(hasRun ? Verdict.ALIVE : Verdict.UNKNOWN, success, success, 0),
+            hasRun ? run(Step.SUCCESS) : List.of());
     stores.pass(3_000);
     nodes.get(2).isCutOff = true;
     stores.pass(1_000 * (firstSecond - 3));
+    facts.get(2).take("backup", null);
     start(facts.get(2), 0);
-    stores.pass(1_000 * (120 - firstSecond));
+    stores.pass(1_000 * (119 - firstSecond));
+    facts.get(0).save(timed(Verdict.DEAD, success + 110_000, success, 0), List.of());
+    stores.pass(1_000);
     long second = success + 120_000;
     facts.get(0).save(timed(Verdict.DEAD, success + 110_000, second, second), run(Step.START));
 
@@ -686,6 +736,26 @@ final class JobStoreTest {
     assertAfterMerge(facts, Verdict.ALIVE, success + 5_000);
   }
 
+  /** The row cannot list that start any more, so the run counts from the success before it. */
+  @Test
+  void shouldNotReportAHangLateIfMoreStartsFollowTheSuccessThanARowLists() {
+    List<JobStore> facts = threeNodesWithAJob();
+    nodes.get(2).isCutOff = true;
+    long old = start(facts.get(2), 0);
+    long success = 0;
+    for (int second = 1; second <= 40; second++) {
+      stores.pass(500);
+      if (second == 5) {
+        success = nodes.get(0).replicatedStore.epochMillis();
+        facts.get(0).save(timed(Verdict.ALIVE, success, success, 0), run(Step.SUCCESS));
+      }
+      stores.pass(500);
+      start(facts.get(2), old);
+    }
+
+    assertAfterMerge(facts, Verdict.ALIVE, success);
+  }
+
   @Test
   void shouldNotLetAStartUndoASuccessThatWasWaitingForItsOwner() {
     List<JobStore> facts = threeNodesWithAJob();
@@ -742,26 +812,6 @@ final class JobStoreTest {
 
   private ClientRecord reported(Verdict verdict, long agoMillis) {
     return job(verdict).with(verdict, null, nodes.get(0).replicatedStore.epochMillis() - agoMillis);
-  }
-
-  /** The row cannot list that start any more, so the run counts from the success before it. */
-  @Test
-  void shouldNotReportAHangLateIfMoreStartsFollowTheSuccessThanARowLists() {
-    List<JobStore> facts = threeNodesWithAJob();
-    nodes.get(2).isCutOff = true;
-    long old = start(facts.get(2), 0);
-    long success = 0;
-    for (int second = 1; second <= 40; second++) {
-      stores.pass(500);
-      if (second == 5) {
-        success = nodes.get(0).replicatedStore.epochMillis();
-        facts.get(0).save(timed(Verdict.ALIVE, success, success, 0), run(Step.SUCCESS));
-      }
-      stores.pass(500);
-      start(facts.get(2), old);
-    }
-
-    assertAfterMerge(facts, Verdict.ALIVE, success);
   }
 
   @Test
