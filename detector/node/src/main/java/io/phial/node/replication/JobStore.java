@@ -119,6 +119,9 @@ public final class JobStore {
   /** When a run succeeded, by the logical clock and in this disk's running time. */
   private record Success(long clock, long runningMillis) {}
 
+  /** The fact of a failed run, and when that run ended in this disk's running time. */
+  private record Failure(Row.Text text, long runningMillis) {}
+
   /**
    * The details of the fact {@code result}.
    *
@@ -173,6 +176,9 @@ public final class JobStore {
   /** The last success that this process has saved of each job that is not retired. */
   private final Map<String, Success> successes = new ConcurrentHashMap<>();
 
+  /** The failures that this process has saved, until they end. */
+  private final Map<String, Failure> failures = new ConcurrentHashMap<>();
+
   /** The last row of each job that is not retired. The row that supersedes it may know less. */
   private final Map<String, Row> lastRows = new ConcurrentHashMap<>();
 
@@ -197,6 +203,9 @@ public final class JobStore {
         boolean hasChanged = row.text().kind().equals(JOB) && reconcile(row);
         if (hasChanged || (isAboutJob(row) && !replicatedStore.isOwn(row))) {
           ids.add(row.text().subject());
+        }
+        if (row.text().kind().equals(FAILURE)) {
+          repeatLaterFailure(row.text().subject());
         }
       }
       ids.forEach(this::endEarlierFailure);
@@ -431,11 +440,12 @@ public final class JobStore {
     boolean isLatest = end != null && clock >= nextClock - step;
     if (end != null && end.step() == Step.SUCCESS) {
       long reportClock = clockOfReport(record);
-      long waitedMillis = (replicatedStore.clock() - reportClock) / 1_000;
-      successes.put(id, new Success(reportClock, replicatedStore.runningMillis() - waitedMillis));
+      successes.put(id, new Success(reportClock, runningMillisAt(reportClock)));
     }
     if (end != null && end.step() == Step.FAILURE && !isRetired) {
-      rows.add(writeFailure(record, "", details));
+      Row failure = writeFailure(record, "", details);
+      failures.put(id, new Failure(failure.text(), runningMillisAt(clockOfReport(record))));
+      rows.add(failure);
     } else if (isLatest
         && replicatedStore.isRejoining()
         && !replicatedStore.mayHaveBeenReplaced()) {
@@ -559,6 +569,29 @@ public final class JobStore {
       var text = new Row.Text(FAILURE, id, Row.REMOVED, "{}");
       replicatedStore.write(text, failure.generation(), replicatedStore.clock());
     }
+  }
+
+  /**
+   * Writes a failure again if the end of an earlier one has superseded it, because a node has
+   * started with a wrong clock. As above, the ages of the rows tell that no success has followed.
+   */
+  private void repeatLaterFailure(String id) {
+    Row removal = replicatedStore.fact(FAILURE, id);
+    Failure own = removal == null || removal.isRemoval() ? failures.remove(id) : null;
+    Row end = replicatedStore.present(RESULT, id);
+    if (own == null || removal == null || end == null || !contains(id)) {
+      return;
+    }
+    // A start writes the last result again.
+    long endMillis = end.bornMillis() - (detail(end, WRITTEN, end.clock()) - end.clock()) / 1_000;
+    if (own.runningMillis - Math.max(removal.bornMillis(), endMillis) > ROUNDING_MILLIS) {
+      replicatedStore.write(own.text, removal.generation() + 1, replicatedStore.clock());
+    }
+  }
+
+  /** Returns the running time at a recent reading of the logical clock. */
+  private long runningMillisAt(long clock) {
+    return replicatedStore.runningMillis() - (replicatedStore.clock() - clock) / 1_000;
   }
 
   /** Corrects a job's row after one has come. Returns whether it has written another. */

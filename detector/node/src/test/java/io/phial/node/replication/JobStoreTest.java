@@ -937,6 +937,39 @@ final class JobStoreTest {
         .containsOnly(Verdict.ALIVE);
   }
 
+  /** The node has restarted alone after ten minutes, with the time of its crash. */
+  @ParameterizedTest
+  @CsvSource({"nothing, DEAD", "START, DEAD", "SUCCESS, ALIVE"})
+  void shouldKeepAFailureThatAClockWhichIsBehindHasDatedBeforeAnEarlierSuccess(
+      String afterwards, Verdict end) {
+    JobStore other = threeNodesWithAJob().get(0);
+    nodes.get(2).kill();
+    stores.pass(600_000);
+    other.save(reported(Verdict.DEAD, 0), run(Step.FAILURE));
+    stores.pass(5_000);
+    other.save(reported(Verdict.ALIVE, 0), run(Step.SUCCESS));
+    JobStore behind = restartAlone(-600_000);
+    stores.pass(5_000);
+    behind.take("backup", null);
+    behind.save(reported(Verdict.DEAD, 600_000), run(Step.FAILURE));
+    stores.pass(5_000);
+    if (afterwards.equals("START")) {
+      start(other, 0);
+    } else if (afterwards.equals("SUCCESS")) {
+      other.save(reported(Verdict.ALIVE, 0), run(Step.SUCCESS));
+    }
+    nodes.get(2).isCutOff = false;
+    stores.pass(30_000);
+
+    List<JobStore> both = List.of(other, behind);
+    assertThat(both).extracting(it -> it.take("backup", null).verdict()).containsOnly(end);
+    other.save(reported(Verdict.ALIVE, 0), run(Step.SUCCESS));
+    stores.pass(5_000);
+    assertThat(both)
+        .extracting(it -> it.take("backup", null).verdict())
+        .containsOnly(Verdict.ALIVE);
+  }
+
   @Test
   void shouldNotLetASuccessThatHasWaitedEndALaterFailure() {
     List<JobStore> facts = threeNodesWithAJob();
