@@ -15,7 +15,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.ObjIntConsumer;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -77,7 +76,6 @@ public final class Replica {
 
   private long runningMillisAtStart;
   private ObjIntConsumer<Row> onFact = (fact, sign) -> {};
-  private Predicate<Row> isNeeded = removal -> false;
   private long unsavedBytes;
 
   /**
@@ -157,14 +155,6 @@ public final class Replica {
   /** Sets what hears of each fact that comes, with 1, and goes, with -1. Call it first. */
   public synchronized void onFact(ObjIntConsumer<Row> listener) {
     onFact = listener;
-  }
-
-  /**
-   * Sets which removals stay although their range has expired. The first {@link #expire} after the
-   * test has failed drops them. Call it first.
-   */
-  public synchronized void keepRemovals(Predicate<Row> isStillNeeded) {
-    isNeeded = isStillNeeded;
   }
 
   /** Writes a row of this node. If it is history and finds no room, {@link #isHeld} says so. */
@@ -482,18 +472,13 @@ public final class Replica {
 
   /** Drops the removals that were written before a running time. */
   public synchronized void expire(long bornBeforeMillis) {
-    List<Row> due =
-        allFacts().stream()
-            .filter(row -> row.bornMillis() < bornBeforeMillis || expired.contains(row))
-            .filter(this::isUnneededRemoval)
-            .toList();
-    due.forEach(this::delete);
-    expireWithin(
-        due.stream().map(row -> new SequenceRange(row.stream(), 1, row.number())).toList());
-  }
-
-  private boolean isUnneededRemoval(Row row) {
-    return row.isRemoval() && row.lane() == ReplicationLane.FACTS && !isNeeded.test(row);
+    List<SequenceRange> ranges = new ArrayList<>();
+    for (Row row : allFacts()) {
+      if (row.isRemoval() && row.bornMillis() < bornBeforeMillis) {
+        ranges.add(new SequenceRange(row.stream(), 1, row.number()));
+      }
+    }
+    expireWithin(ranges);
   }
 
   /** Drops the removals that another node has dropped. Call it unless {@link #mustSweep}. */
@@ -502,7 +487,7 @@ public final class Replica {
       expired.add(range);
       unsavedExpired.add(range);
       in(rows, range).values().stream()
-          .filter(this::isUnneededRemoval)
+          .filter(row -> row.isRemoval() && row.lane() == ReplicationLane.FACTS)
           .toList()
           .forEach(this::delete);
     }

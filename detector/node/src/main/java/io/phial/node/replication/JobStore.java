@@ -16,11 +16,13 @@ import io.phial.core.replication.Row;
 import io.phial.core.report.Report;
 import io.phial.core.report.Report.Run.Step;
 import io.phial.core.spec.Schedule;
+import io.phial.protocol.ClientIds;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -88,6 +90,12 @@ public final class JobStore {
   private static final String STEP = "stepMillis";
 
   private static final long REPEAT_MICROS = Report.AGE_NANOS_MAX / 1_000;
+
+  /** Beyond this, a node that returns can add the start of a forgotten job to its successor. */
+  private static final int REMOVALS_MAX = 1 << 14;
+
+  /** A prime, so that instants a round time apart have different remainders. */
+  private static final long SPREAD_MICROS = 997;
 
   /** A result cannot be refused, so it must stay small. */
   private static final int ENDED_RUNS_MAX = 8;
@@ -184,6 +192,9 @@ public final class JobStore {
 
   /** The clock of the last result that the owner has, of each job that is not retired. */
   private final Map<String, Long> resultClocks = new ConcurrentHashMap<>();
+
+  /** The clocks of the latest removals of jobs, which a purge of any prefix can drop. */
+  private final Map<String, Long> removalClocks = new LinkedHashMap<>();
 
   private final long retentionMillis;
 
@@ -295,18 +306,22 @@ public final class JobStore {
     if (record.startedEpochMillis() == 0) {
       return record;
     }
-    long firstMillis = startsOf(job).firstMillis(record.startedEpochMillis());
+    // A start that stands for dropped ones may be dated before the success that has ended those.
+    long firstMillis =
+        Math.max(result.successMillis, startsOf(job).firstMillis(record.startedEpochMillis()));
     boolean hasMissedEdit = expected != null && hasMissedEdit(job);
     // A DEAD for a missed run is wrong exactly if some node took that run's start in time.
     boolean isInDoubt =
         result.clock == afterClock
             && (hasMissedEdit || detail(job, record.isOver() ? STEP : MISSED, -1) != -1);
     if (result.successMillis != 0 && (result.clock > afterClock || isInDoubt)) {
-      long[] others = {result.startMillis, Math.max(firstMillis, result.successMillis)};
-      return Job.afterSuccess(record, expected, result.successMillis, others);
+      return Job.afterSuccess(
+          record, expected, result.successMillis, result.startMillis, firstMillis);
     }
     boolean isLate = record.lastSeenEpochMillis() - firstMillis >= ROUNDING_MILLIS;
-    return isLate && OpenStarts.areIn(job) && (hasMissedEdit || !record.isOver())
+    LastVerdict last = record.last();
+    boolean mayNotHaveHung = hasMissedEdit && last != null && last.atEpochMillis() > firstMillis;
+    return OpenStarts.areIn(job) && (record.isOver() ? mayNotHaveHung : isLate)
         ? Job.afterEarlierStart(record, expected, firstMillis)
         : record;
   }
@@ -316,8 +331,13 @@ public final class JobStore {
     String id = job.text().subject();
     long endClock =
         Math.max(detail(job, AFTER, 0), Result.of(replicatedStore.present(RESULT, id)).clock);
-    // A purge leaves no removal, so the job's next life has the same generation.
-    var starts = new OpenStarts(Math.max(endClock, replicatedStore.purgeClock(id)));
+    // A purge may leave no removal, so the job's next life has the same generation.
+    for (Row purge : replicatedStore.facts(PURGE)) {
+      if (ClientIds.hasPrefix(id, purge.text().subject())) {
+        endClock = Math.max(endClock, purge.clock());
+      }
+    }
+    var starts = new OpenStarts(endClock);
     starts.addAll(job, 0);
     return starts;
   }
@@ -408,7 +428,7 @@ public final class JobStore {
     if (end != null && !isRetired) {
       resultClocks.merge(id, clock, Math::max);
     } else if (!isListed && !isRetired) {
-      resultClocks.put(id, origin());
+      resultClocks.put(id, origin(id));
     }
     JsonObject json =
         JsonObject.of(
@@ -482,8 +502,29 @@ public final class JobStore {
    * earlier job of that id has the same generation if its removal has been dropped. Later runs may
    * be those of this job, across a partition.
    */
-  private long origin() {
+  private long origin(String id) {
+    long clock = replicatedStore.clock();
+    synchronized (removalClocks) {
+      // Two registrations must differ, also after the same removal.
+      return Math.max(earliestOrigin(), removalClocks.getOrDefault(id, 0L) + clock % SPREAD_MICROS);
+    }
+  }
+
+  private long earliestOrigin() {
     return replicatedStore.clock() - 1_000 * ReplicatedStore.SHORT_REMOVAL_MILLIS;
+  }
+
+  private void noteRemoval(Row job) {
+    long earliestClock = earliestOrigin();
+    synchronized (removalClocks) {
+      Long before = removalClocks.remove(job.text().subject());
+      removalClocks.put(job.text().subject(), Math.max(job.clock(), before == null ? 0 : before));
+      var clocks = removalClocks.values().iterator();
+      while (clocks.hasNext()
+          && (clocks.next() < earliestClock || removalClocks.size() > REMOVALS_MAX)) {
+        clocks.remove();
+      }
+    }
   }
 
   private List<Row> writeResult(
@@ -600,6 +641,9 @@ public final class JobStore {
     Row job = replicatedStore.present(JOB, id);
     if (job == null) {
       lastRows.remove(id);
+      if (arrived.isRemoval()) {
+        noteRemoval(arrived);
+      }
       return false;
     }
     Row previous = Objects.requireNonNullElse(lastRows.put(id, job), job);

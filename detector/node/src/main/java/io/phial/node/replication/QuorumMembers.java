@@ -152,6 +152,20 @@ public final class QuorumMembers {
         : null;
   }
 
+  /**
+   * Writes the last day's removals of nodes again, if they would be dropped with all that were
+   * written before a running time. Gossip lists a node that is gone for so long.
+   */
+  void keepRemovals(long bornBeforeMillis) {
+    for (Row fact : replicatedStore.facts(KIND)) {
+      if (fact.isRemoval()
+          && fact.bornMillis() < bornBeforeMillis
+          && replicatedStore.clock() - fact.clock() < DAY / 1_000) {
+        replicatedStore.write(fact.text(), fact.generation(), fact.clock() + 1);
+      }
+    }
+  }
+
   /** Adds this node. A disk counts once, so the node that had it before no longer does. */
   void join(String previousId) {
     boolean hasCounted = replicatedStore.present(KIND, previousId) != null;

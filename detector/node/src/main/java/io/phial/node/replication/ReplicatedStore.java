@@ -15,7 +15,6 @@ import io.phial.node.eventloop.Loop;
 import io.phial.node.replication.Peers.Inventory;
 import io.phial.node.replication.Peers.InventoryRequest;
 import io.phial.node.replication.WriteQuorums.Request;
-import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
@@ -29,7 +28,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -158,7 +156,6 @@ public final class ReplicatedStore {
     replica = new Replica(id, options.random, options.bytesMax, nowNanos);
     quota = new StorageQuota(options.bytesMax);
     replica.onFact(quota::charge);
-    replica.keepRemovals(this::isNeeded);
     antiEntropy = new RowAntiEntropy(id, replica, peers, loop, new Results());
     writer = new DiskWriter(replica, disk, loop, antiEntropy::fetchHistory);
     nodes = new QuorumMembers(id, this, options.isShared);
@@ -250,44 +247,18 @@ public final class ReplicatedStore {
     ticks++;
     // Dropping a removal early costs a node that has missed it only a comparison of all facts.
     if (ticks % 10 == 0 && quota.fullTenant() != null) {
-      replica.expire(runningMillis() - TimeUnit.HOURS.toMillis(1));
+      expire(runningMillis() - TimeUnit.HOURS.toMillis(1));
     } else if (ticks % EXPIRE_TICKS == 1) {
       // Each alert about a new id leaves some removals.
-      replica.expire(
-          runningMillis() - (quota.shareUsed() < 0.1 ? REMOVAL_MILLIS : SHORT_REMOVAL_MILLIS));
+      expire(runningMillis() - (quota.shareUsed() < 0.1 ? REMOVAL_MILLIS : SHORT_REMOVAL_MILLIS));
       disk.removedServices(runningMillis() - SHORT_REMOVAL_MILLIS).onSuccess(replica::expireWithin);
     }
   }
 
-  /**
-   * Returns whether a removal must outlast the purge of another prefix, or another tenant's lack of
-   * room. Gossip lists a node that is gone for a day. And only a job's removal keeps a node that
-   * returns from bringing that job back, or from adding its runs to a later job of the same id.
-   */
-  private boolean isNeeded(Row removal) {
-    String subject = removal.text().subject();
-    long ageMillis = runningMillis() - removal.bornMillis();
-    return switch (removal.text().kind()) {
-      case QuorumMembers.KIND -> ageMillis < TimeUnit.DAYS.toMillis(1);
-      case JobStore.JOB ->
-          ageMillis < SHORT_REMOVAL_MILLIS
-              && quota.hasPlenty(subject)
-              && (!unmergedNodes().isEmpty() || purgeClock(subject) < removal.clock());
-      default -> false;
-    };
-  }
-
-  /** Returns the logical clock of the last purge of a prefix that selects an id, or -1. */
-  long purgeClock(String id) {
-    // There can be as many purges as jobs, but an id has few prefixes.
-    return IntStream.rangeClosed(0, id.length())
-        .mapToObj(end -> id.substring(0, end))
-        .flatMap(prefix -> Stream.of(prefix, prefix + "*"))
-        .flatMap(prefix -> Stream.ofNullable(fact(JobStore.PURGE, prefix)))
-        .filter(purge -> ClientIds.hasPrefix(id, purge.text().subject()))
-        .mapToLong(Row::clock)
-        .max()
-        .orElse(-1);
+  /** Drops the removals of facts that were written before a running time, on every node. */
+  void expire(long bornBeforeMillis) {
+    nodes.keepRemovals(bornBeforeMillis);
+    replica.expire(bornBeforeMillis);
   }
 
   /** Tells other nodes that they must not count on this one. Call it first when the node stops. */
@@ -839,11 +810,15 @@ public final class ReplicatedStore {
   }
 
   /**
-   * Drops the removals of facts that are no longer needed, and all but the latest of services, on
-   * every node. Call it on the loop.
+   * Drops all but the latest removals of services on every node, and those of facts if they fill a
+   * tenth of the room. Call it on the loop.
    */
   public void dropRemovals() {
-    replica.expire(runningMillis());
+    // This hits every tenant. Without its removal, a node that returns can bring a job back.
+    if (quota.shareOfRemovals() >= 0.1) {
+      expire(runningMillis());
+      antiEntropy.askAllSoon();
+    }
     // A node that lacks one of those must fetch all states anew, so they get time to spread.
     disk.removedServices(runningMillis() - SPREAD_MILLIS).onSuccess(replica::expireWithin);
   }

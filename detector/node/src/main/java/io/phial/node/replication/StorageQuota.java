@@ -59,6 +59,7 @@ public final class StorageQuota {
   private final UsageCounts held = new UsageCounts();
   private final UsageCounts urgent = new UsageCounts();
   private final long bytesMax;
+  private long removalBytes;
 
   StorageQuota(long bytesMax) {
     this.bytesMax = bytesMax;
@@ -112,6 +113,7 @@ public final class StorageQuota {
     String tenant = tenantOf(fact.text());
     long bytes = sign * bytesOf(fact.text());
     held.add(tenant, bytes);
+    removalBytes += fact.isRemoval() ? bytes : 0;
     if (isUrgent(fact.text())) {
       urgent.add(tenant, bytes);
     }
@@ -177,6 +179,11 @@ public final class StorageQuota {
   /** Returns the share of the room that is used. It may exceed 1. */
   public synchronized double shareUsed() {
     return (double) held.total() / bytesMax;
+  }
+
+  /** Returns the share of the room that removals use. */
+  synchronized double shareOfRemovals() {
+    return (double) removalBytes / bytesMax;
   }
 
   /** Returns the largest tenant if it is refused, or else null. */

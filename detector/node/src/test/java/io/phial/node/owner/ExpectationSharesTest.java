@@ -52,7 +52,7 @@ class ExpectationSharesTest {
   }
 
   @Test
-  void shouldFreeTheRoomOfAPrefixWithItsRemovals() {
+  void shouldFreeTheRoomOfAPrefix() {
     var clearing = new PrefixPurge(node.replicatedStore, table, task -> {});
     List.of("evil/a", "evil", "evilly/a").forEach(id -> stores.await(put(id, EVIL)));
     fill();
@@ -61,7 +61,8 @@ class ExpectationSharesTest {
     stores.await(node.replicatedStore.loop().timer(6_000));
 
     assertThat(table.all()).containsOnlyKeys("evil", "evilly/a");
-    assertThat(node.replicatedStore.facts(StorageQuota.MUTE)).isEmpty();
+    assertThat(node.replicatedStore.facts(StorageQuota.MUTE)).allMatch(Row::isRemoval);
+    assertThat(node.replicatedStore.quota().shareUsed()).isLessThan(0.01);
     stores.await(put("evil/more", EVIL));
   }
 

@@ -452,6 +452,22 @@ final class JobStoreTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"600, ALIVE", "40, DEAD"})
+  void shouldJudgeAFirstRunByTheEditThatItsNodeHadMissed(long runSeconds, Verdict verdict) {
+    List<JobStore> facts = threeNodes();
+    nodes.get(2).isCutOff = true;
+    editIf(true);
+    long first = start(facts.get(2), 0);
+    stores.pass(50_000);
+    facts.get(2).save(timed(Verdict.DEAD, first + 50_000, first, first), List.of());
+    nodes.get(2).isCutOff = false;
+    stores.pass(30_000);
+
+    var edited = new Schedule("", "", 100 * SECOND, 10 * SECOND, runSeconds * SECOND);
+    assertThat(facts).extracting(it -> it.take("backup", edited).verdict()).containsOnly(verdict);
+  }
+
   /** An edit that makes a run due at once restarts the schedule, which no record shows. */
   @ParameterizedTest
   @CsvSource({"100, true", "60, false"})
@@ -507,32 +523,46 @@ final class JobStoreTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"backup", "other"})
-  void shouldNotLetTheVerdictOfACutOffNodeBringBackAForgottenJobAfterAPurge(String prefix) {
+  void shouldNotLetACutOffNodeBringBackAForgottenJobAfterAPurge(String prefix) {
     List<JobStore> facts = threeNodesWithAJob();
     nodes.get(2).isCutOff = true;
     facts.get(0).remove("backup");
     purge(prefix);
+    facts.get(2).save(job(Verdict.ALIVE), run(Step.SUCCESS));
     facts.get(2).save(job(Verdict.DEAD), List.of());
     nodes.get(2).isCutOff = false;
     stores.pass(30_000);
 
     assertThat(facts).noneMatch(it -> it.contains("backup"));
+    assertThat(nodes).allMatch(it -> it.replicatedStore.present(JobStore.RESULT, "backup") == null);
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"backup", "back*", "*", ""})
-  void shouldDropTheRemovalOfAJobOnceItsOwnPrefixIsPurged(String prefix) {
-    threeNodesWithAJob().get(0).remove("backup");
+  /** A node that lacks the removal would write a generation that loses to it on the others. */
+  @Test
+  void shouldRegisterAForgottenJobAgainOnAllNodesAfterTwoPurges() {
+    List<JobStore> facts = threeNodesWithAJob();
+    facts.get(0).remove("backup");
     purge("other");
-    purge("back");
-    assertThat(nodes).allMatch(it -> it.replicatedStore.fact(JobStore.JOB, "backup") != null);
+    purge("backup");
+    long next = start(facts.get(0), 0);
 
-    purge(prefix);
-    stores.pass(600_000);
-    assertThat(nodes).allMatch(it -> it.replicatedStore.fact(JobStore.JOB, "backup") == null);
+    assertAfterMerge(facts, Verdict.ALIVE, next);
   }
 
-  /** A purge drops removals, and old ones go by themselves. */
+  @Test
+  void shouldDropTheRemovalsWithAPurgeIfTheyFillATenthOfTheRoom() {
+    stores.bytesMax = 100_000;
+    threeNodesWithAJob().get(0).remove("backup");
+    ReplicatedStore store = nodes.get(0).replicatedStore;
+    for (int i = 0; i < 30; i++) {
+      store.write(new Row.Text(JobStore.JOB, "other/" + i, Row.REMOVED, "{}"), 0, 0);
+    }
+    purge("other");
+
+    assertThat(nodes).allMatch(it -> it.replicatedStore.facts(JobStore.JOB).isEmpty());
+  }
+
+  /** A purge of any prefix can drop all removals, and old ones go by themselves. */
   @ParameterizedTest
   @CsvSource({"backup, 0", "other, 0", "other, 1", ", 7"})
   void shouldNotCountFromAStartOfAJobWhoseRemovalWasDropped(String prefix, long days) {
@@ -546,7 +576,7 @@ final class JobStoreTest {
       store.declare(new Row.Text(JobStore.PURGE, prefix, "", "{}"));
     }
     stores.pass(5_000);
-    store.dropRemovals();
+    store.expire(store.runningMillis());
     stores.skip(days * 86_400_000);
     stores.pass(60_000);
     long next = start(facts.get(0), 0);
@@ -753,6 +783,8 @@ final class JobStoreTest {
       start(facts.get(2), old);
     }
 
+    assertAfterMerge(facts, Verdict.ALIVE, success);
+    start(facts.get(0), success);
     assertAfterMerge(facts, Verdict.ALIVE, success);
   }
 

@@ -72,7 +72,7 @@ class QuorumMembersTest {
     ReplicatedStore store = returned.get(0).replicatedStore;
     store.remove(QuorumMembers.KIND, "n3", "ann");
     f.pass(5_000);
-    store.dropRemovals();
+    store.expire(store.runningMillis());
     f.pass(30_000);
 
     assertThat(returned)

@@ -32,6 +32,9 @@ public final class ReplicatedStoresFixture {
 
   private record Task(Node node, long atMillis, long number, Runnable work) {}
 
+  /** The room for the facts of the nodes that are created from now on. */
+  public long bytesMax = 1L << 30;
+
   private final Map<String, Node> nodes = new TreeMap<>();
   private final SplittableRandom random = new SplittableRandom(1);
   private final PriorityQueue<Task> tasks =
@@ -126,7 +129,7 @@ public final class ReplicatedStoresFixture {
       this.disk = disk;
       replicatedStore =
           new ReplicatedStore(
-              new ReplicatedStore.Options(id, true, 1L << 30, random.nextLong()), this, disk, this);
+              new ReplicatedStore.Options(id, true, bytesMax, random.nextLong()), this, disk, this);
     }
 
     /** Loads the disk and joins the others. Add the listeners first. */
