@@ -1,7 +1,5 @@
 package io.phial.node.owner;
 
-import static io.phial.common.Nanos.MILLI;
-
 import io.phial.Verdict;
 import io.phial.common.LruMap;
 import io.phial.core.owner.Owner;
@@ -62,8 +60,15 @@ public final class ClientStore {
     void run(ObjLongConsumer<Takeover> task);
   }
 
-  /** A goodbye, failure or announced silence, with when it was reported and when it was saved. */
-  private record End(long version, ClientRecord record, long reportNanos, long savedNanos) {}
+  /**
+   * A saved goodbye, failure or announced silence, with what the logical clock showed at that
+   * instant.
+   *
+   * @param wasAlone whether this node had not caught up yet, so that its clock may lack its
+   *     downtime
+   */
+  private record End(
+      ServiceState state, ClientRecord record, long atNanos, long clock, boolean wasAlone) {}
 
   private final ReplicatedStore replicatedStore;
   private final Loop loop;
@@ -144,10 +149,9 @@ public final class ClientStore {
   }
 
   /**
-   * Keeps an end after earlier reports, even if this node has started with a clock that is behind.
-   * A node that it has just met may bring those, and take the client's slot before any owner has
-   * seen both states. The ages of two reports give their order, whatever the clocks show. But the
-   * end of one process must not hide what is known of the next.
+   * Keeps an end after earlier beats, even if this node has started with a clock that is behind. A
+   * node that it has just met may bring those beats, and take the client's slot before any owner
+   * has seen both states.
    */
   private void repeatEnd(Row foreign) {
     String id = foreign.text().subject();
@@ -155,54 +159,73 @@ public final class ClientStore {
     ClientRecord other = own == null ? null : decode(foreign);
     if (own == null
         || other == null
-        || foreign.generation() <= own.version
+        || foreign.generation() <= own.state.version()
         || !ends.remove(id, own)) {
       return;
     }
-    long leadNanos = MILLI * reportAgeMillis(foreign, other) - (loop.nowNanos() - own.reportNanos);
-    long clock = ServiceState.clockOf(foreign.generation());
-    long incarnation = own.record.spec().incarnation();
+    long foreignClock = ServiceState.clockOf(foreign.generation());
+    long jumpMicros = replicatedStore.clockAt(own.atNanos) - own.clock;
+    long clock = ServiceState.clockOf(own.state.version()) + jumpMicros;
+    // The jump says nothing about a row whose writer was behind too.
+    boolean isFromAhead = foreignClock > replicatedStore.clock() - jumpMicros;
+    long incarnation = other.spec().incarnation();
+    boolean isSuperseded = incarnation != 0 && incarnation < own.record.spec().incarnation();
+    long leadMicros = leadMicros(own, foreign, other);
     if (!own.record.isOver()) {
       // A stall dates an announced silence early, but its datagram has a number.
-      if (!isBefore(other, own.record) || clock > replicatedStore.clockAt(own.savedNanos)) {
+      if (!isBefore(other, own.record) || foreignClock > own.clock + jumpMicros) {
         return;
       }
+      clock = foreignClock + 1;
     } else if (own.record.verdict() == Verdict.LEFT
         && !other.isOver()
         && incarnation != 0
-        && incarnation == other.spec().incarnation()
+        && incarnation == own.record.spec().incarnation()
         && replicatedStore.mayLackStates()) {
       // An incarnation says goodbye after all its beats.
-      clock = Math.max(replicatedStore.clock(), clock);
-    } else if (leadNanos > 0 && (incarnation == 0 || other.spec().incarnation() <= incarnation)) {
-      clock += leadNanos / 1_000;
-    } else {
+      clock = Math.max(replicatedStore.clock(), foreignClock);
+    } else if (leadMicros > 0 && !isFromAhead) {
+      clock = foreignClock + leadMicros;
+    } else if (!(isFromAhead || isSuperseded) || foreignClock >= clock) {
       return;
+    } else if (!isFromAhead) {
+      // The jump may be a third node's error, and must not put the end after a later incarnation.
+      clock = foreignClock + 1;
     }
-    long version = ServiceState.version(clock + 1, own.record.verdict());
+    long version = ServiceState.version(clock, own.record.verdict());
     long failure = own.record.verdict() == Verdict.DEAD ? version : 0;
     var _ =
         save(
             new ServiceState(id, own.record, version, failure),
             null,
             replicatedStore.epochMillis());
-    // A further node may have a later state that is still older than this end.
-    var repeated = new End(version, own.record, own.reportNanos, own.savedNanos);
-    ends.computeIfPresent(id, (_, end) -> end.version == version ? repeated : end);
+    if ((isSuperseded || leadMicros > 0) && !isFromAhead) {
+      // A further node may have a later state that is still older than this end.
+      ends.computeIfPresent(id, (same, end) -> end.state.version() == version ? own : end);
+    }
   }
 
   /**
-   * Returns a lower bound of the age of the report that a state rests on. A row's age lacks the
-   * time for which its holder was down. The silence before the row was written is the shorter of
-   * what the two clocks show, because either can jump.
+   * Returns by how much an end that this node took alone followed the report behind another state,
+   * or 0. It compares their ages, which need no common clock. Downtime makes a row seem younger, so
+   * the result may be too low.
    */
-  private long reportAgeMillis(Row state, ClientRecord record) {
-    long logicalMillis = (state.clock() - ServiceState.clockOf(state.generation())) / 1_000;
-    long wallMillis =
-        state.atMillis() - Math.max(record.lastSeenEpochMillis(), record.statedEpochMillis());
-    return replicatedStore.runningMillis()
-        - state.bornMillis()
-        + Math.max(0, Math.min(logicalMillis, wallMillis));
+  private long leadMicros(End own, Row state, ClientRecord record) {
+    long incarnation = own.record.spec().incarnation();
+    if (!own.wasAlone || (incarnation != 0 && record.spec().incarnation() > incarnation)) {
+      return 0;
+    }
+    long ownAgeMicros =
+        (loop.nowNanos() - own.atNanos) / 1_000
+            + Math.max(0, own.clock - ServiceState.clockOf(own.state.version()));
+    // Either clock of the writer may have jumped during the silence before its verdict.
+    long reportMillis = Math.max(record.lastSeenEpochMillis(), record.statedEpochMillis());
+    long silenceMicros =
+        Math.min(
+            state.clock() - ServiceState.clockOf(state.generation()),
+            1_000 * (state.atMillis() - reportMillis));
+    long rowAgeMicros = 1_000 * (replicatedStore.runningMillis() - state.bornMillis());
+    return Math.max(0, rowAgeMicros + Math.max(0, silenceMicros) - ownAgeMicros);
   }
 
   /** Whether a running service's record rests on an earlier datagram of the same session. */
@@ -240,9 +263,9 @@ public final class ClientStore {
             || state.failure() == state.version()
             || (record.quietUntilEpochMillis() != 0 && record.sequence() != 0))) {
       long nowNanos = loop.nowNanos();
-      long ageMicros = replicatedStore.clockAt(nowNanos) - ServiceState.clockOf(state.version());
-      long reportNanos = nowNanos - 1_000 * Math.max(0, ageMicros);
-      ends.put(state.id(), new End(state.version(), record, reportNanos, nowNanos));
+      boolean isAlone = !replicatedStore.nodes().isCaughtUp();
+      ends.put(
+          state.id(), new End(state, record, nowNanos, replicatedStore.clockAt(nowNanos), isAlone));
     } else {
       ends.remove(state.id());
     }

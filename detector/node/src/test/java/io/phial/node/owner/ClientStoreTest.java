@@ -8,6 +8,7 @@ import io.phial.core.record.ServiceState;
 import io.phial.core.replication.Row;
 import io.phial.core.spec.ClientSpec;
 import io.phial.node.cluster.RecordingViewStore;
+import io.phial.node.replication.Peers.InventoryRequest;
 import io.phial.node.replication.ReplicatedStoresFixture;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -63,16 +64,8 @@ class ClientStoreTest {
 
   /** The other node's last report is older than the partition, and so than the clock's jump. */
   @ParameterizedTest
-  @CsvSource({
-    "LEFT, 7, true, n1",
-    "DEAD, 7, true, n1",
-    "LEFT, 0, true, n1",
-    "DEAD, 8, true, n1",
-    "LEFT, 9, true, n2",
-    "LEFT, 7, false, n2",
-    "LEFT, 0, false, n2"
-  })
-  void shouldPutAnEndAfterAnEarlierReportHoweverLongThePartitionLasts(
+  @CsvSource({"LEFT, 7, true, n1", "DEAD, 7, true, n1", "LEFT, 9, true, n2", "LEFT, 7, false, n2"})
+  void shouldPutAnEndAfterAnEarlierIncarnationHoweverLongThePartitionLasts(
       Verdict end, long otherIncarnation, boolean isLast, String winner) {
     ReplicatedStoresFixture.Node behind = stores.node("n1");
     behind.isCutOff = true;
@@ -92,29 +85,48 @@ class ClientStoreTest {
     assertThat(writerOfLatestState(rows)).isEqualTo(winner);
   }
 
-  /** The goodbye came 10 s before the other side's DEAD, which rests on a beat of the given age. */
+  /**
+   * A goodbye comes 10 s before the other side's DEAD. That rests on a silence of the given length,
+   * in which the clocks of that side may have jumped.
+   */
   @ParameterizedTest
-  @CsvSource({"15000, 0, n1", "5000, 0, n2", "5000, 20000, n2"})
+  @CsvSource({
+    "true, 15000, 0, 0, n1",
+    "true, 5000, 0, 0, n2",
+    "true, 5000, 20000, 0, n2",
+    "true, 5000, 0, 20000, n2",
+    "false, 5000, 20000, 20000, n2" // The other node has started alone, with its clock ahead.
+  })
   void shouldCompareAGoodbyeWithTheLastBeatBeforeADeathBySilence(
-      long silenceMillis, long jumpMillis, String winner) {
-    ReplicatedStoresFixture.Node behind = stores.node("n1");
-    behind.isCutOff = true;
+      boolean restartsBehind, long silenceMillis, long jumpMillis, long stepMillis, String winner) {
+    var node = stores.node("n1");
     List<Row> rows = new ArrayList<>();
-    behind.replicatedStore.listen(rows::addAll);
-    ClientStore first = start(behind);
-    ClientStore second = start(stores.node("n2", 60_000));
+    node.replicatedStore.listen(rows::addAll);
+    ClientStore first = start(node);
+    ClientStore second = start(stores.node("n2"));
+    stores.pass(5_000);
+    if (restartsBehind) {
+      node.kill();
+      stores.pass(60_000);
+      node = stores.node("n1", -60_000);
+      node.replicatedStore.listen(rows::addAll);
+      node.isCutOff = true;
+      first = start(node);
+    }
+    node.isCutOff = true;
     save(first, Verdict.LEFT);
     stores.pass(8_000);
     long nowMillis = second.replicatedStore().epochMillis();
-    long clock = second.replicatedStore().clock() - 1_000 * (silenceMillis + jumpMillis);
-    var dead =
-        new ClientRecord(
-            ClientSpec.of("pump"), "n2", Verdict.DEAD, nowMillis - silenceMillis, new byte[0]);
+    long seenMillis = nowMillis - silenceMillis - stepMillis;
+    long clock = second.replicatedStore().clock() - 1_000 * silenceMillis;
+    var dead = new ClientRecord(ClientSpec.of("pump"), "n2", Verdict.DEAD, seenMillis, new byte[0]);
     var state = new ServiceState("pump", dead, ServiceState.version(clock, Verdict.DEAD), 0);
+    long aheadClock = second.replicatedStore().clock() + 1_000 * jumpMillis;
+    second.replicatedStore().onQuestion(new InventoryRequest("n3", aheadClock, List.of(), 0, true));
     assertThat(second.save(state, null, nowMillis)).isNotEmpty();
     stores.pass(90_000);
 
-    behind.isCutOff = false;
+    node.isCutOff = false;
     stores.pass(10_000);
     assertThat(writerOfLatestState(rows)).isEqualTo(winner);
   }
