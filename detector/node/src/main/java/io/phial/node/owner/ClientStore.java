@@ -173,10 +173,12 @@ public final class ClientStore {
     long leadMicros = leadMicros(own, foreign, other);
     if (!own.record.isOver()) {
       // A stall dates an announced silence early, but its datagram has a number.
-      if (!isBefore(other, own.record) || foreignClock > own.clock + jumpMicros) {
+      boolean hasLaterNumber =
+          isBefore(other, own.record) && foreignClock <= own.clock + jumpMicros;
+      if (!hasLaterNumber && leadMicros == 0) {
         return;
       }
-      clock = foreignClock + 1;
+      clock = foreignClock + 1 + leadMicros;
     } else if (own.record.verdict() == Verdict.LEFT
         && !other.isOver()
         && incarnation != 0
@@ -258,12 +260,12 @@ public final class ClientStore {
     ClientRecord record = state.record();
     String encoded =
         record == null ? "" : Base64.getEncoder().encodeToString(ClientRecordCodec.encode(record));
+    boolean isAlone = !replicatedStore.nodes().isCaughtUp();
     if (record != null
         && (record.verdict() == Verdict.LEFT
             || state.failure() == state.version()
-            || (record.quietUntilEpochMillis() != 0 && record.sequence() != 0))) {
+            || (record.quietUntilEpochMillis() != 0 && (record.sequence() != 0 || isAlone)))) {
       long nowNanos = loop.nowNanos();
-      boolean isAlone = !replicatedStore.nodes().isCaughtUp();
       ends.put(
           state.id(), new End(state, record, nowNanos, replicatedStore.clockAt(nowNanos), isAlone));
     } else {

@@ -212,6 +212,35 @@ class ClientStoreTest {
     assertThat(clients.save(state, null, 1)).isNotEmpty();
   }
 
+  /** Without a datagram's number, only the ages tell. */
+  @ParameterizedTest
+  @CsvSource({"true, 10000, n1", "true, 90000, n1", "false, 90000, n2"})
+  void shouldKeepASilenceThatWasAnnouncedAtANodeWhoseClockIsBehind(
+      boolean isLast, long apartMillis, String winner) {
+    var before = stores.node("n1");
+    start(before);
+    ClientStore second = start(stores.node("n2"));
+    stores.pass(5_000);
+    before.kill();
+    stores.pass(60_000);
+    var node = stores.node("n1", -60_000);
+    List<Row> rows = new ArrayList<>();
+    node.replicatedStore.listen(rows::addAll);
+    node.isCutOff = true;
+    ClientStore first = start(node);
+    save(second, Verdict.ALIVE);
+    saveDatagram(first, 0, 3_600_000, 0);
+    stores.pass(2_000);
+    if (!isLast) {
+      save(second, Verdict.ALIVE);
+    }
+    stores.pass(apartMillis);
+
+    node.isCutOff = false;
+    stores.pass(10_000);
+    assertThat(writerOfLatestState(rows)).isEqualTo(winner);
+  }
+
   /** The announcement is datagram 5. It has waited in a stall, so it is dated 20 s early. */
   @ParameterizedTest
   @CsvSource({"4, 15000, n1", "6, 15000, n2", "0, 15000, n2", "4, 0, n2"})
