@@ -9,6 +9,7 @@ import io.phial.core.alert.HealthSurvey;
 import io.phial.core.alert.Incident;
 import io.phial.core.alert.NodeProblem;
 import io.phial.node.admin.AvailabilityQuery;
+import io.phial.node.replication.JobStore;
 import io.phial.node.replication.NotificationRows;
 import io.phial.node.replication.ReplicatedStore;
 import io.vertx.core.Future;
@@ -358,6 +359,12 @@ public final class AlertEvaluator {
     for (Retirement next = retirements.poll(); next != null; next = retirements.poll()) {
       table.retire(next.keys, next.client, nowMillis);
     }
+    // A job that was purged while its owner was cut off is never listed as LEFT.
+    rows.stream()
+        .filter(row -> row.hasJob() && row.unlistedAtMillis() != 0)
+        .flatMap(row -> row.clients().stream())
+        .filter(id -> JobStore.isPurged(replicatedStore, id))
+        .forEach(id -> table.retire(List.of(), id, nowMillis));
     Map<String, List<String>> silentAtOthers = new HashMap<>();
     unheardByOthers.forEach((node, unheard) -> silentAtOthers.put(node, unheard.nodes));
     AlertTable.Input present = survey.present(facts.failedRuns(), silentAtOthers);

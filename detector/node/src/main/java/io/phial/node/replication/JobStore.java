@@ -332,14 +332,24 @@ public final class JobStore {
     long endClock =
         Math.max(detail(job, AFTER, 0), Result.of(replicatedStore.present(RESULT, id)).clock);
     // A purge may leave no removal, so the job's next life has the same generation.
-    for (Row purge : replicatedStore.facts(PURGE)) {
-      if (ClientIds.hasPrefix(id, purge.text().subject())) {
-        endClock = Math.max(endClock, purge.clock());
-      }
-    }
-    var starts = new OpenStarts(endClock);
+    var starts = new OpenStarts(Math.max(endClock, purgeClock(replicatedStore, id)));
     starts.addAll(job, 0);
     return starts;
+  }
+
+  /** Returns whether a job is removed, and an operator has purged its prefix since. */
+  public static boolean isPurged(ReplicatedStore store, String id) {
+    Row job = store.fact(JOB, id);
+    return job != null && job.isRemoval() && purgeClock(store, id) > job.clock();
+  }
+
+  /** Returns the logical clock of the last purge of a prefix that selects an id, or 0. */
+  private static long purgeClock(ReplicatedStore store, String id) {
+    return store.facts(PURGE).stream()
+        .filter(purge -> ClientIds.hasPrefix(id, purge.text().subject()))
+        .mapToLong(Row::clock)
+        .max()
+        .orElse(0);
   }
 
   /** Returns the nanoseconds since each of a job's latest runs ended, by incarnation. */

@@ -223,6 +223,25 @@ class AlertEvaluatorTest {
     assertThat(pager).anyMatch(it -> it.contains(text));
   }
 
+  /**
+   * No node lists such a job as LEFT. A full node also removes jobs, but their alerts must stay.
+   */
+  @ParameterizedTest
+  @CsvSource({"shop/, true", "bank/, false"})
+  void shouldCloseTheAlertOfAJobThatWasPurgedWithoutItsOwner(String prefix, boolean closes)
+      throws Exception {
+    var store = new Node("n1", 0).process.replicatedStore;
+    set("shop/backup", Health.RUN_FAILED);
+    assertThat(pass(55)).contains("ALERT: shop/backup");
+
+    store.write(new Row.Text(JobStore.JOB, "shop/backup", Row.REMOVED, "{}"), 0, store.clock());
+    store.declare(new Row.Text(JobStore.PURGE, prefix, "", "{}"));
+    clients.remove("shop/backup");
+    pass(90);
+
+    assertThat(chat.stream().anyMatch(it -> it.contains("no longer expected"))).isEqualTo(closes);
+  }
+
   @Test
   void shouldTellItsOwnFailuresWhileOnlyItsAnswersAreLost() throws Exception {
     new Node("n1", 0);
