@@ -13,6 +13,7 @@ import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.ClientType;
 import io.phial.core.spec.Cron;
 import io.phial.core.spec.Schedule;
+import java.util.List;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -242,19 +243,18 @@ public final class Job {
                 LongStream.of(record.lastSeenEpochMillis()), LongStream.of(otherStartsMillis))
             .filter(millis -> millis >= successMillis)
             .reduce(startedMillis, Math::min);
-    Job job = new Job();
-    job.declare(record.spec());
-    long runMillisMax = job.longestRunNanos() / MILLI;
-    boolean isDead = job.hasFailed(successMillis, firstStartMillis, startedMillis);
-    if (expected != null) {
-      job.declare(record.spec().withSchedule(expected));
-      runMillisMax = Math.max(runMillisMax, job.longestRunNanos() / MILLI);
-      isDead &= job.hasFailed(successMillis, firstStartMillis, startedMillis);
-    }
     LastVerdict last = record.last();
-    boolean hasHung =
-        last == null || last.atEpochMillis() - firstStartMillis >= runMillisMax - ROUNDING_MILLIS;
-    if (record.isOver() && (isDead || hasHung)) {
+    long ranMillis = last == null ? Long.MAX_VALUE : last.atEpochMillis() - firstStartMillis;
+    ClientSpec edited = expected == null ? record.spec() : record.spec().withSchedule(expected);
+    boolean isDead = true;
+    for (ClientSpec spec : List.of(record.spec(), edited)) {
+      Job job = new Job();
+      job.declare(spec);
+      boolean hasHung =
+          record.isOver() && ranMillis >= job.longestRunNanos() / MILLI - ROUNDING_MILLIS;
+      isDead &= hasHung || job.hasFailed(successMillis, firstStartMillis, startedMillis);
+    }
+    if (record.isOver() && isDead) {
       return record;
     }
     ClientRecord running = record.runningSince(firstStartMillis);

@@ -452,19 +452,32 @@ final class JobStoreTest {
     }
   }
 
+  /** The run starts 80 s after any success, and is DEAD by the old longest run time of 50 s. */
   @ParameterizedTest
-  @CsvSource({"600, ALIVE", "40, DEAD"})
-  void shouldJudgeAFirstRunByTheEditThatItsNodeHadMissed(long runSeconds, Verdict verdict) {
+  @CsvSource({
+    "false, 100, 600, ALIVE",
+    "false, 100, 40, DEAD",
+    "true, 100, 600, ALIVE",
+    "true, 60, 600, DEAD" // By the new interval, that run was missed.
+  })
+  void shouldJudgeALongRunByTheEditThatItsNodeHadMissed(
+      boolean hasRun, long seconds, long runSeconds, Verdict verdict) {
     List<JobStore> facts = threeNodes();
+    if (hasRun) {
+      long success = nodes.get(0).replicatedStore.epochMillis();
+      facts.get(2).save(timed(Verdict.ALIVE, success, success, 0), run(Step.SUCCESS));
+    }
+    stores.pass(3_000);
     nodes.get(2).isCutOff = true;
     editIf(true);
+    stores.pass(74_000);
     long first = start(facts.get(2), 0);
     stores.pass(50_000);
     facts.get(2).save(timed(Verdict.DEAD, first + 50_000, first, first), List.of());
     nodes.get(2).isCutOff = false;
     stores.pass(30_000);
 
-    var edited = new Schedule("", "", 100 * SECOND, 10 * SECOND, runSeconds * SECOND);
+    var edited = new Schedule("", "", seconds * SECOND, 10 * SECOND, runSeconds * SECOND);
     assertThat(facts).extracting(it -> it.take("backup", edited).verdict()).containsOnly(verdict);
   }
 
