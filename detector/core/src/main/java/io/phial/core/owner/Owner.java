@@ -1379,7 +1379,9 @@ public final class Owner {
    */
   private long stepBackMillis(ClientRecord record, long reportClock, long nowNanos) {
     long nowMillis = actions.epochMillisAt(nowNanos);
-    long reportMillis = Math.max(record.lastSeenEpochMillis(), record.statedEpochMillis());
+    // A running service may have beaten long after its last durable report, by another clock.
+    long statedMillis = record.isOver() ? record.statedEpochMillis() : 0;
+    long reportMillis = Math.max(record.lastSeenEpochMillis(), statedMillis);
     LastVerdict last = record.last();
     long endMillis = last != null && record.isOver() ? last.atEpochMillis() : 0;
     long ageMillis = Math.max(0, actions.clockAt(nowNanos) - reportClock) / 1_000;

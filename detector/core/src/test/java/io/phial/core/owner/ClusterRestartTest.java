@@ -60,6 +60,16 @@ class ClusterRestartTest {
         .isBetween(0L, 2 * SECOND);
   }
 
+  /** The state keeps the time of a silence that was announced while the clocks were wrong. */
+  @Test
+  void shouldNotDateABeatByAnEarlierReportFromTheFuture() {
+    long seenMillis = f.n1.epochMillisAt(f.now - SECOND);
+    var record = new ClientRecord(tcp(1), "n1", ALIVE, seenMillis, new byte[0]);
+    f.receive(record.with(ALIVE, null, seenMillis + 3_600_000), 1_000);
+
+    assertThat(f.n1.snapshot().silenceNanos()).isLessThan(2 * SECOND);
+  }
+
   /** The new process has connected while the node started, so its opening has waited for 3 s. */
   @ParameterizedTest
   @CsvSource({"DEAD, 3600000", "DEAD, 14000", "LEFT, 3600000"})
