@@ -275,8 +275,8 @@ public final class JobStore {
     Row job = replicatedStore.fact(JOB, id);
     Row failure = replicatedStore.present(FAILURE, id);
     if (job == null
-        || (job.isRemoval()
-            && replicatedStore.runningMillis() - job.bornMillis() > retentionMillis)) {
+        || (job.isRemoval() && replicatedStore.runningMillis() - job.bornMillis() > retentionMillis)
+        || isPurged(replicatedStore, id)) {
       return null;
     }
     ClientRecord record = decode(job);
@@ -439,6 +439,8 @@ public final class JobStore {
       resultClocks.merge(id, clock, Math::max);
     } else if (!isListed && !isRetired) {
       resultClocks.put(id, origin(id));
+      // A cut-off node may have taken a result for the forgotten job that had this id.
+      replicatedStore.remove(RESULT, id, "");
     }
     JsonObject json =
         JsonObject.of(

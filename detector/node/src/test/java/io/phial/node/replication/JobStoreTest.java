@@ -550,6 +550,34 @@ final class JobStoreTest {
     assertThat(nodes).allMatch(it -> it.replicatedStore.present(JobStore.RESULT, "backup") == null);
   }
 
+  @Test
+  void shouldNotListARetiredJobAfterAPurge() {
+    List<JobStore> facts = threeNodesWithAJob();
+    facts.get(0).save(job(Verdict.LEFT), List.of());
+    purge("other");
+    assertThat(facts).allMatch(it -> it.take("backup", null) != null);
+
+    purge("backup");
+    assertThat(facts).allMatch(it -> it.take("backup", null) == null);
+  }
+
+  /** The job had no result to remove when it was forgotten. */
+  @Test
+  void shouldNotJudgeAJobByASuccessThatACutOffNodeTookForItsPredecessor() {
+    List<JobStore> facts = threeNodes();
+    long now = nodes.get(0).replicatedStore.epochMillis();
+    facts.get(0).save(timed(Verdict.UNKNOWN, now, now, 0), List.of());
+    stores.pass(3_000);
+    nodes.get(2).isCutOff = true;
+    facts.get(0).save(timed(Verdict.LEFT, now, now, 0), List.of());
+    stores.pass(3_000);
+    facts.get(2).save(timed(Verdict.ALIVE, now + 6_000, now + 6_000, 0), run(Step.SUCCESS));
+    nodes.get(2).isCutOff = false;
+    stores.pass(600_000);
+
+    assertAfterMerge(facts, Verdict.ALIVE, start(facts.get(0), 0));
+  }
+
   /** A node that lacks the removal would write a generation that loses to it on the others. */
   @Test
   void shouldRegisterAForgottenJobAgainOnAllNodesAfterTwoPurges() {
