@@ -105,6 +105,8 @@ public final class BlindPeriods {
   private boolean isLoading;
   private boolean areRecordsOutdated;
   private boolean isCatchingUp;
+  private boolean isRefilling;
+  private long firstViewNanos;
   private boolean isBrokerAway;
 
   /** Takes the time that one client needs to reconnect. */
@@ -335,6 +337,22 @@ public final class BlindPeriods {
   /** Returns whether records may be outdated, but not yet for {@link #ALERT_AFTER_NANOS}. */
   public boolean awaitsLaterRecords(long nowNanos) {
     return areRecordsOutdated && nowNanos - outdatedSinceNanos < ALERT_AFTER_NANOS;
+  }
+
+  /** This process begins to load clients from a disk that may be old. */
+  public void onFirstView(long nowNanos) {
+    isRefilling = true;
+    firstViewNanos = nowNanos;
+  }
+
+  /** That disk now has what the other nodes have. */
+  public void onRefilled() {
+    isRefilling = false;
+  }
+
+  /** Returns whether it may still be old, but not yet for {@link #ALERT_AFTER_NANOS}. */
+  public boolean isRefilling(long nowNanos) {
+    return isRefilling && nowNanos - firstViewNanos < ALERT_AFTER_NANOS;
   }
 
   /** Sets whether other nodes may know of runs that this one has missed. */

@@ -631,6 +631,8 @@ public final class Owner {
     if (!hasView) {
       // Only the nodes of the view are told about the broker.
       shard.broker().awaitConfirmationsFrom(nowNanos);
+    } else if (shard.blind().isRefilling(nowNanos) && !actions.mayLackStates()) {
+      shard.blind().onRefilled();
     }
     shard.blind().onLag(lagNanos, nowNanos);
     shard.onTick(
@@ -1100,6 +1102,9 @@ public final class Owner {
    * @param hasPeers whether other nodes could take this node's slots
    */
   void setSlots(BitSet which, SlotState state, boolean hasPeers, long nowNanos) {
+    if (!hasView) {
+      shard.blind().onFirstView(nowNanos);
+    }
     hasView = true;
     isShared = hasPeers;
     which.stream()

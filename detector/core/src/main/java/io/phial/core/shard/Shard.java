@@ -424,12 +424,13 @@ public final class Shard {
     }
   }
 
-  /** Returns whether a service is DEAD only by a record that another node may yet replace. */
+  /** Returns whether a client is DEAD only by a record that another node may yet replace. */
   public boolean isDeadByOldRecord(int row, long nowNanos) {
-    return blind.awaitsLaterRecords(nowNanos)
-        && judge.rareFlags().deadByRecord.get(row)
-        && clients.is(row, RowFlags.UNHEARD)
-        && !judge.isJob(row);
+    boolean awaitsState =
+        blind.awaitsLaterRecords(nowNanos)
+            && clients.is(row, RowFlags.UNHEARD)
+            && !judge.isJob(row);
+    return judge.rareFlags().deadByRecord.get(row) && (awaitsState || blind.isRefilling(nowNanos));
   }
 
   /** Says that some node still has a connection of the client, so only its silence counts. */

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests verdicts while the reports of another node are overdue. */
@@ -106,6 +107,31 @@ class HeldVerdictsTest {
     assertThat(f.n1.owner.shard().blindness(f.now))
         .filteredOn(it -> it.cause() == BlindCause.STALL)
         .hasSize(wasReplaced ? 0 : 1);
+  }
+
+  /** An operator may have forgotten the client while this node was away. */
+  @ParameterizedTest
+  @CsvSource({"true, true", "false, true", "true, false"})
+  void shouldHoldADeadFromItsDiskBackFromTheAlertsUntilAStartedNodeIsRefilled(
+      boolean isJob, boolean isRefilled) {
+    f.n3.request(isJob ? success() : http(udp(1)));
+    f.pass(40_000);
+    f.n1.isFrozen = true;
+    f.mayLackStates = true;
+    ClusterFixture.Node restarted = f.start("n1");
+    f.adopt(f.view);
+    f.pass(10_000);
+    var shard = restarted.owner.shard();
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertThat(shard.isDeadByOldRecord(shard.rowOf(ID), f.now)).isTrue();
+
+    f.mayLackStates = !isRefilled;
+    f.pass(isRefilled ? 100 : 36_000);
+    assertThat(shard.isDeadByOldRecord(shard.rowOf(ID), f.now)).isFalse();
+
+    f.mayLackStates = true;
+    f.pass(100);
+    assertThat(shard.isDeadByOldRecord(shard.rowOf(ID), f.now)).isFalse();
   }
 
   @Test
