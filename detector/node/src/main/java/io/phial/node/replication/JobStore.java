@@ -322,7 +322,8 @@ public final class JobStore {
     LastVerdict last = record.last();
     boolean mayNotHaveHung = hasMissedEdit && last != null && last.atEpochMillis() > firstMillis;
     return OpenStarts.areIn(job) && (record.isOver() ? mayNotHaveHung : isLate)
-        ? Job.afterEarlierStart(record, expected, firstMillis)
+        ? Job.afterEarlierStart(
+            record, expected, Math.min(firstMillis, record.startedEpochMillis()))
         : record;
   }
 

@@ -471,7 +471,9 @@ final class JobStoreTest {
     nodes.get(2).isCutOff = true;
     editIf(true);
     stores.pass(74_000);
-    long first = start(facts.get(2), 0);
+    long first = nodes.get(0).replicatedStore.epochMillis();
+    stores.pass(10); // A start is saved a little after it was read.
+    facts.get(2).save(timed(Verdict.ALIVE, first, first, first), run(Step.START));
     stores.pass(50_000);
     facts.get(2).save(timed(Verdict.DEAD, first + 50_000, first, first), List.of());
     nodes.get(2).isCutOff = false;
