@@ -49,6 +49,9 @@ public final class ClientStore {
   /** A takeover or a handover then goes on without the timings. */
   private static final long TIMINGS_MILLIS_MAX = 2_000;
 
+  /** A longer silence may be a jump of both clocks, at a node that has started alone. */
+  private static final long SILENCE_MICROS_MAX = 60_000_000;
+
   private static final long RETRY_MILLIS = 90_000;
   private static final long STRANDED_MILLIS = 500;
   private static final int ENDS_MAX = 1_024;
@@ -227,7 +230,8 @@ public final class ClientStore {
             state.clock() - ServiceState.clockOf(state.generation()),
             1_000 * (state.atMillis() - reportMillis));
     long rowAgeMicros = 1_000 * (replicatedStore.runningMillis() - state.bornMillis());
-    return Math.max(0, rowAgeMicros + Math.max(0, silenceMicros) - ownAgeMicros);
+    boolean isCredible = silenceMicros > 0 && silenceMicros < SILENCE_MICROS_MAX;
+    return Math.max(0, rowAgeMicros + (isCredible ? silenceMicros : 0) - ownAgeMicros);
   }
 
   /** Whether a running service's record rests on an earlier datagram of the same session. */

@@ -95,6 +95,7 @@ class ClientStoreTest {
     "true, 5000, 0, 0, n2",
     "true, 5000, 20000, 0, n2",
     "true, 5000, 0, 20000, n2",
+    "true, 5000, 600000, 600000, n2",
     "false, 5000, 20000, 20000, n2" // The other node has started alone, with its clock ahead.
   })
   void shouldCompareAGoodbyeWithTheLastBeatBeforeADeathBySilence(
