@@ -359,11 +359,11 @@ public final class AlertEvaluator {
     for (Retirement next = retirements.poll(); next != null; next = retirements.poll()) {
       table.retire(next.keys, next.client, nowMillis);
     }
-    // A job that was purged while its owner was cut off is never listed as LEFT.
+    // A job that was forgotten during a long partition, or purged, is no longer listed as LEFT.
     rows.stream()
         .filter(row -> row.hasJob() && row.unlistedAtMillis() != 0)
         .flatMap(row -> row.clients().stream())
-        .filter(id -> JobStore.isPurged(replicatedStore, id))
+        .filter(id -> JobStore.isForgotten(replicatedStore, id))
         .forEach(id -> table.retire(List.of(), id, nowMillis));
     Map<String, List<String>> silentAtOthers = new HashMap<>();
     unheardByOthers.forEach((node, unheard) -> silentAtOthers.put(node, unheard.nodes));

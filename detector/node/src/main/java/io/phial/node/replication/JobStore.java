@@ -338,8 +338,16 @@ public final class JobStore {
     return starts;
   }
 
+  /** Returns whether an operator has removed a job. A full node's removal has no record. */
+  public static boolean isForgotten(ReplicatedStore store, String id) {
+    Row job = store.fact(JOB, id);
+    return job != null
+        && job.isRemoval()
+        && (!job.text().details().equals("{}") || isPurged(store, id));
+  }
+
   /** Returns whether a job is removed, and an operator has purged its prefix since. */
-  public static boolean isPurged(ReplicatedStore store, String id) {
+  private static boolean isPurged(ReplicatedStore store, String id) {
     Row job = store.fact(JOB, id);
     return job != null && job.isRemoval() && purgeClock(store, id) > job.clock();
   }

@@ -227,15 +227,15 @@ class AlertEvaluatorTest {
    * No node lists such a job as LEFT. A full node also removes jobs, but their alerts must stay.
    */
   @ParameterizedTest
-  @CsvSource({"shop/, true", "bank/, false"})
-  void shouldCloseTheAlertOfAJobThatWasPurgedWithoutItsOwner(String prefix, boolean closes)
-      throws Exception {
+  @CsvSource({"shop/, {}, true", "bank/, {}, false", "bank/, {\"record\":\"\"}, true"})
+  void shouldCloseTheAlertOfAJobThatWasForgottenWithoutItsOwner(
+      String purged, String details, boolean closes) throws Exception {
     var store = new Node("n1", 0).process.replicatedStore;
     set("shop/backup", Health.RUN_FAILED);
     assertThat(pass(55)).contains("ALERT: shop/backup");
 
-    store.write(new Row.Text(JobStore.JOB, "shop/backup", Row.REMOVED, "{}"), 0, store.clock());
-    store.declare(new Row.Text(JobStore.PURGE, prefix, "", "{}"));
+    store.write(new Row.Text(JobStore.JOB, "shop/backup", Row.REMOVED, details), 0, store.clock());
+    store.declare(new Row.Text(JobStore.PURGE, purged, "", "{}"));
     clients.remove("shop/backup");
     pass(90);
 
