@@ -222,8 +222,7 @@ final class Soak implements AutoCloseable {
     if (!Poll.until(CALM_LIMIT, this::forgetAll)) {
       onFinding("clients or alerts stay after all was forgotten: " + nodes.get(node, "/v1/alerts"));
     }
-    // This also drops the services' removals, which nodes keep for days and which would hide a
-    // leak.
+    // This also drops the services' removals. Nodes keep those for days, which would hide a leak.
     // That storm's clients have outlasted their retention already.
     call("DELETE", "/v1/admin/prefixes/ID", List.of("storm" + (round - 2) + "/"));
     Thread.sleep(LAST_MESSAGE_MILLIS);
