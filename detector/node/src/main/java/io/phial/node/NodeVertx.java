@@ -1,6 +1,7 @@
 package io.phial.node;
 
 import io.netty.channel.epoll.Epoll;
+import io.netty.util.concurrent.EventExecutor;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
@@ -9,6 +10,7 @@ import io.phial.node.sockets.OpenFileBudget;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
+import io.vertx.core.internal.VertxInternal;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -42,6 +44,11 @@ final class NodeVertx {
                 + healthLoops
                 + Ingresses.loops(config.protocols()))
         .setPreferNativeTransport(true);
+  }
+
+  /** Returns the one loop that accepts the connections of all ports. */
+  static EventExecutor acceptor(Vertx vertx) {
+    return ((VertxInternal) vertx).acceptorEventLoopGroup().next();
   }
 
   static Vertx open(NodeConfig config) {

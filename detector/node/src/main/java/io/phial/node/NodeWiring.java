@@ -182,6 +182,7 @@ final class NodeWiring {
             shards,
             store,
             meters);
+    routing.watchAcceptor(NodeVertx.acceptor(vertx));
 
     queries =
         new ClusterQueries(

@@ -278,6 +278,11 @@ public final class PhialNode implements NodeHandle {
     return Future.any(admin.drainRequested(), view.formatLevel().excluded()).mapEmpty();
   }
 
+  /** Returns Vert.x, for tests that stall one of its loops. */
+  Vertx vertx() {
+    return vertx;
+  }
+
   /** Returns the database, for tests that make it fail. */
   Database database() {
     return replication.database;

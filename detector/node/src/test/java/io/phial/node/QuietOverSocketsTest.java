@@ -8,6 +8,7 @@ import static io.phial.node.NodeFixture.json;
 import static io.phial.node.NodeFixture.told;
 import static io.phial.node.NodeFixture.until;
 import static io.phial.node.NodeFixture.untilLast;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Endpoint;
@@ -15,18 +16,22 @@ import io.phial.Transport;
 import io.phial.client.Phial;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.VerdictEvent;
+import io.phial.protocol.ProtocolTimes;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.WebSocket;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -171,7 +176,7 @@ class QuietOverSocketsTest {
     try (Socket socket = new Socket(tcp.host(), tcp.port())) {
       String lines = "HEARTBEAT line interval=200ms\nHEARTBEAT quiet=4s\n";
       until = Instant.now().plus(SILENCE);
-      socket.getOutputStream().write(lines.getBytes(StandardCharsets.US_ASCII));
+      socket.getOutputStream().write(lines.getBytes(US_ASCII));
       assertThat(socket.getInputStream().readNBytes(8)).asString().isEqualTo("ACK\nACK\n");
     }
     deadAfterwards("line", until);
@@ -186,6 +191,47 @@ class QuietOverSocketsTest {
     assertThat(refused.statusCode()).isEqualTo(400);
     assertThat(refused.body()).contains("quiet must be 10ms to 24h");
     deadAfterwards("cron", until);
+  }
+
+  @Test
+  void shouldNotEndItByAnEarlierBeatThatWaitedToBeAccepted() throws Exception {
+    Endpoint http = node.info().http();
+    String beat = "/v1/clients/overtaken/beat?interval=30s";
+    assertThat(put("http://" + http + beat).statusCode()).isEqualTo(200);
+    var hasStalled = new CountDownLatch(1);
+    var mayAccept = new CountDownLatch(1);
+    try (Socket open = new Socket(http.host(), http.port())) {
+      var answers = new BufferedReader(new InputStreamReader(open.getInputStream(), US_ASCII));
+      write(open, "HEAD /livez");
+      while (!answers.readLine().isEmpty()) {
+        // The answer shows that this connection has been accepted.
+      }
+      var _ =
+          NodeVertx.acceptor(node.vertx())
+              .submit(() -> {
+                hasStalled.countDown();
+                return mayAccept.await(1, TimeUnit.MINUTES);
+              });
+      hasStalled.await();
+      try (Socket waiting = new Socket(http.host(), http.port())) {
+        write(waiting, "PUT " + beat);
+        Thread.sleep(Duration.ofNanos(ProtocolTimes.FAILOVER_NANOS_MIN));
+        write(open, "PUT " + beat + "&quiet=1h");
+        assertThat(answers.readLine()).startsWith("HTTP/1.1 200");
+
+        mayAccept.countDown();
+
+        assertThat(waiting.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 503");
+      }
+    } finally {
+      mayAccept.countDown();
+    }
+    untilQuiet("overtaken");
+  }
+
+  private static void write(Socket socket, String methodAndPath) throws IOException {
+    String head = " HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n";
+    socket.getOutputStream().write((methodAndPath + head).getBytes(US_ASCII));
   }
 
   private static HttpResponse<String> put(String uri) throws Exception {

@@ -9,24 +9,32 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Tells how long input may have waited because the process or one of its event loops stalled. A
- * loop is watched from its first input on, so an idle node needs only one timer. Thread-safe.
+ * loop is watched from its first input on, so an idle node needs few timers. Thread-safe.
  */
 final class InputAge {
   private final StallDetector process;
   private final List<StallDetector> loops = new CopyOnWriteArrayList<>();
   private final ThreadLocal<StallDetector> ofThread =
       ThreadLocal.withInitial(this::watchThisThread);
+  private volatile StallDetector acceptor;
 
   InputAge(long nowNanos) {
     process = new StallDetector(nowNanos);
+    acceptor = process;
+  }
+
+  /** Input on any loop may have waited for this one, if its connection is new. */
+  void watchAcceptor(EventExecutor loop) {
+    acceptor = watch(loop);
   }
 
   private StallDetector watchThisThread() {
     // Not the Vert.x context, which is absent while a datagram port is read.
     EventExecutor loop = ThreadExecutorMap.currentExecutor();
-    if (loop == null) {
-      return process;
-    }
+    return loop == null ? process : watch(loop);
+  }
+
+  private StallDetector watch(EventExecutor loop) {
     StallDetector watch = new StallDetector(System.nanoTime());
     long nanos = StallDetector.TICK_NANOS / 2;
     var _ =
@@ -43,7 +51,8 @@ final class InputAge {
 
   /** Returns the wait of input that the calling thread reads now; usually 0. */
   long waitedNanos(long nowNanos) {
-    return Math.max(process.waitedNanos(nowNanos), ofThread.get().waitedNanos(nowNanos));
+    long nanos = Math.max(process.waitedNanos(nowNanos), acceptor.waitedNanos(nowNanos));
+    return Math.max(nanos, ofThread.get().waitedNanos(nowNanos));
   }
 
   /** Returns the longest wait on any loop. */

@@ -7,6 +7,7 @@ import static io.phial.common.Nanos.SECOND;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.util.concurrent.EventExecutor;
 import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.core.alert.NodeProblem;
@@ -169,6 +170,11 @@ public final class Routing implements ReportSink {
         .register(meters);
     reregistrations.meter(meters);
     intervals.meter(meters);
+  }
+
+  /** Counts the stalls of the loop that accepts connections towards the age of all input. */
+  public void watchAcceptor(EventExecutor acceptor) {
+    inputAge.watchAcceptor(acceptor);
   }
 
   /** Starts the timers. */
