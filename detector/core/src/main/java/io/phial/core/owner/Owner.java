@@ -261,6 +261,10 @@ public final class Owner {
   private final ArrayDeque<VerdictChange> verdicts = new ArrayDeque<>();
   private final Set<String> changed = new LinkedHashSet<>();
   private final Set<String> jobsToLoad = new LinkedHashSet<>();
+
+  /** The jobs that had no record, and stayed only because they were still expected. */
+  private final Set<String> jobsWithoutRecord = new HashSet<>();
+
   private final ArrayDeque<ServiceState> removals = new ArrayDeque<>();
 
   /** The last verdict of each service that is about to be saved. */
@@ -690,8 +694,11 @@ public final class Owner {
       int row = schedules.containsKey(id) ? Shard.NONE : shard.rowOf(id);
       if (row != Shard.NONE && !shard.verdict(row).isOver()) {
         shard.onGoodbye(row, UNSCHEDULED, nowNanos);
+      } else if (row != Shard.NONE && jobsWithoutRecord.contains(id)) {
+        jobsToLoad.add(id);
       }
     }
+    jobsWithoutRecord.retainAll(schedules.keySet());
     scheduled = schedules;
     for (String id : ids) {
       Schedule schedule = schedules.get(id);
@@ -1199,7 +1206,9 @@ public final class Owner {
     ClientRecord record = actions.takeJob(id, scheduled.get(id));
     int row = shard.rowOf(id);
     boolean isJob = row != Shard.NONE && shard.jobs().contains(row);
-    if (record == null && isJob && !isRetiredJob(row) && !scheduled.containsKey(id)) {
+    if (record == null && isJob && scheduled.containsKey(id)) {
+      jobsWithoutRecord.add(id);
+    } else if (record == null && isJob && !isRetiredJob(row)) {
       shard.onGoodbye(row, "it was retired while this node was away", nowNanos);
       saveChanges(nowNanos);
     } else if (record != null && (row == Shard.NONE || isJob || record.verdict() != Verdict.LEFT)) {

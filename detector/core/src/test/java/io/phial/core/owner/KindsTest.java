@@ -205,6 +205,23 @@ class KindsTest {
     assertThatTheJobMissesItsRun();
   }
 
+  /** The owner learns of the job's removal at once, and of its expectation's within a second. */
+  @Test
+  void shouldRetireADeadJobWhoseRecordGoesBeforeItsExpectation() {
+    var schedule = new Schedule("", "", 20 * SECOND, 10 * SECOND, 0);
+    f.n1.owner.expect(Set.of(ID), Map.of(ID, schedule), SECOND, f.now);
+    f.pass(40_000);
+    f.jobs.remove(ID);
+    f.n1.takeover.onJobsChanged(List.of(ID));
+    f.pass(100);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+
+    f.n1.owner.expect(Set.of(), Map.of(), SECOND, f.now);
+    f.pass(100);
+
+    assertThat(f.verdict()).isEqualTo(LEFT);
+  }
+
   @Test
   void shouldRetireAJobThatTheLastOwnerRevivedFromOldFacts() {
     expectTheJob();
