@@ -1438,7 +1438,13 @@ public final class Owner {
   private void restorePrecedence(ClientRecord record, long stepMillis, long nowNanos) {
     long epochMillis = actions.epochMillisAt(nowNanos) - stepMillis;
     LastVerdict last = record.last();
-    long statedNanos = ClientRecord.nanosSince(record.statedEpochMillis(), epochMillis);
+    // The step of a running service is that of its last beat, which may be by another clock.
+    boolean isMisdated =
+        !record.isOver()
+            && !record.spec().isJob()
+            && record.statedEpochMillis() - epochMillis > MajorityWallClock.APART_MILLIS_MAX;
+    long statedMillis = isMisdated ? record.lastSeenEpochMillis() : record.statedEpochMillis();
+    long statedNanos = ClientRecord.nanosSince(statedMillis, epochMillis);
     long decidedNanos =
         ClientRecord.nanosSince(last == null ? 0 : last.atEpochMillis(), epochMillis);
     if (statedNanos < Report.AGE_NANOS_MAX) {

@@ -4,7 +4,9 @@ import static io.phial.Verdict.ALIVE;
 import static io.phial.Verdict.DEAD;
 import static io.phial.Verdict.UNKNOWN;
 import static io.phial.common.Nanos.SECOND;
+import static io.phial.core.owner.ClusterFixture.ID;
 import static io.phial.core.owner.ClusterFixture.tcp;
+import static io.phial.core.owner.ClusterFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
@@ -13,6 +15,7 @@ import io.phial.core.record.Evidence;
 import io.phial.core.record.LastVerdict;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
 import io.phial.protocol.FailedCheck;
 import java.util.Map;
 import java.util.Set;
@@ -68,6 +71,17 @@ class ClusterRestartTest {
     f.receive(record.with(ALIVE, null, seenMillis + 3_600_000), 1_000);
 
     assertThat(f.n1.snapshot().silenceNanos()).isLessThan(2 * SECOND);
+  }
+
+  @Test
+  void shouldNotRefuseAFailureBecauseOfAnEarlierReportFromTheFuture() {
+    long seenMillis = f.n1.epochMillisAt(f.now - 5 * SECOND);
+    var record = new ClientRecord(udp(1), "n1", ALIVE, seenMillis, new byte[0]);
+    f.receive(record.with(ALIVE, null, seenMillis + 3_600_000), 5_000);
+
+    f.n3.request(new Report.Failure(new Sender.Named(ID), "out of memory"), SECOND / 4);
+
+    assertThat(f.verdict()).isEqualTo(DEAD);
   }
 
   /** The new process has connected while the node started, so its opening has waited for 3 s. */
