@@ -89,6 +89,12 @@ public final class JobStore {
   /** The key of the step of the wall clock between a record and the merged row that has it. */
   private static final String STEP = "stepMillis";
 
+  /** The key of the logical clock at which a job was registered after a removal. */
+  private static final String REGISTERED = "registeredClock";
+
+  /** The key of the generation of the job that a result was taken for. */
+  private static final String OF_JOB = "jobGeneration";
+
   private static final long REPEAT_MICROS = Report.AGE_NANOS_MAX / 1_000;
 
   /** Beyond this, a node that returns can add the start of a forgotten job to its successor. */
@@ -299,7 +305,7 @@ public final class JobStore {
   /** Corrects a record by the result, the starts and the edit that its writer did not know. */
   private ClientRecord corrected(ClientRecord record, Row job, @Nullable Schedule expected) {
     String id = record.spec().id();
-    Row end = replicatedStore.present(RESULT, id);
+    Row end = resultRow(id);
     Result result = Result.of(end).afterStep(stepMillis(end) - stepMillis(job));
     long afterClock = detail(job, AFTER, 0);
     resultClocks.put(id, Math.max(afterClock, result.clock));
@@ -327,11 +333,25 @@ public final class JobStore {
         : record;
   }
 
+  /**
+   * Ignores a result that a cut-off node has taken for an earlier job of this id. The generation
+   * alone cannot tell, because that node may have missed the new registration too.
+   */
+  private @Nullable Row resultRow(String id) {
+    Row result = replicatedStore.present(RESULT, id);
+    Row job = replicatedStore.fact(JOB, id);
+    boolean isEarlier =
+        result != null
+            && job != null
+            && detail(result, OF_JOB, 0) < job.generation()
+            && result.clock() < detail(job, REGISTERED, 0);
+    return isEarlier ? null : result;
+  }
+
   /** Returns the starts in a job's row that neither a result nor a purge has ended. */
   private OpenStarts startsOf(Row job) {
     String id = job.text().subject();
-    long endClock =
-        Math.max(detail(job, AFTER, 0), Result.of(replicatedStore.present(RESULT, id)).clock);
+    long endClock = Math.max(detail(job, AFTER, 0), Result.of(resultRow(id)).clock);
     // A purge may leave no removal, so the job's next life has the same generation.
     var starts = new OpenStarts(Math.max(endClock, purgeClock(replicatedStore, id)));
     starts.addAll(job, 0);
@@ -349,7 +369,10 @@ public final class JobStore {
   /** Returns whether a job is removed, and an operator has purged its prefix since. */
   private static boolean isPurged(ReplicatedStore store, String id) {
     Row job = store.fact(JOB, id);
-    return job != null && job.isRemoval() && purgeClock(store, id) > job.clock();
+    // A removal with clock 0 has replaced no row, so it may repeat one that the purge has dropped.
+    return job != null
+        && job.isRemoval()
+        && purgeClock(store, id) > (job.clock() == 0 ? 0 : detail(job, WRITTEN, job.clock()));
   }
 
   /** Returns the logical clock of the last purge of a prefix that selects an id, or 0. */
@@ -365,7 +388,7 @@ public final class JobStore {
   public Map<Long, Long> endedRuns(String id) {
     Row job = replicatedStore.present(JOB, id);
     Map<Long, Long> ages = new HashMap<>();
-    for (var run : Result.of(replicatedStore.present(RESULT, id)).runs.entrySet()) {
+    for (var run : Result.of(resultRow(id)).runs.entrySet()) {
       long ageMicros = Math.abs(replicatedStore.clock() - run.getValue());
       // If a crash has lost the other rows of a run, its repeat must count.
       if (job != null && run.getValue() <= job.clock() && ageMicros < REPEAT_MICROS) {
@@ -448,12 +471,17 @@ public final class JobStore {
       resultClocks.merge(id, clock, Math::max);
     } else if (!isListed && !isRetired) {
       resultClocks.put(id, origin(id));
-      // A cut-off node may have taken a result for the forgotten job that had this id.
-      replicatedStore.remove(RESULT, id, "");
+      if (before == null) {
+        // The generations begin anew, so they cannot tell that a result is an earlier job's.
+        replicatedStore.remove(RESULT, id, "");
+      }
     }
     JsonObject json =
         JsonObject.of(
             "record", ClientRecordCodec.encode(record), AFTER, resultClocks.getOrDefault(id, 0L));
+    if (before != null && !isRetired && (!isListed || before.generation() > 0)) {
+      json.put(REGISTERED, isListed ? detail(before, REGISTERED, 0) : replicatedStore.clock());
+    }
     if (record.startedEpochMillis() != 0 && !isRetired) {
       var starts = new OpenStarts(resultClocks.getOrDefault(id, 0L));
       if (before != null && isListed && end == null && OpenStarts.areIn(before)) {
@@ -556,7 +584,7 @@ public final class JobStore {
       long clock) {
     String id = record.spec().id();
     Row before = replicatedStore.fact(RESULT, id);
-    Result last = Result.of(before);
+    Result last = Result.of(resultRow(id));
     long startMillis = record.startedEpochMillis();
     Result next;
     if (end != null) {
@@ -579,11 +607,15 @@ public final class JobStore {
     } else {
       return List.of();
     }
-    long generation = before == null ? 0 : before.generation() + (before.isRemoval() ? 1 : 0);
+    long generation = before == null ? 0 : before.generation() + (resultRow(id) == null ? 1 : 0);
     // A start must not supersede a later result that this node has missed.
     long rowClock = next.clock + (end == null ? 1 : 0);
     JsonObject json =
         end == null ? next.toJson().put(WRITTEN, replicatedStore.clock()) : next.toJson();
+    Row job = replicatedStore.fact(JOB, id);
+    if (job != null && job.generation() > 0) {
+      json.put(OF_JOB, job.generation());
+    }
     return List.of(
         replicatedStore.write(new Row.Text(RESULT, id, "", json.encode()), generation, rowClock));
   }
@@ -640,7 +672,7 @@ public final class JobStore {
   private void repeatLaterFailure(String id) {
     Row removal = replicatedStore.fact(FAILURE, id);
     Failure own = removal == null || removal.isRemoval() ? failures.remove(id) : null;
-    Row end = replicatedStore.present(RESULT, id);
+    Row end = resultRow(id);
     if (own == null || removal == null || end == null || !contains(id)) {
       return;
     }

@@ -564,20 +564,118 @@ final class JobStoreTest {
   }
 
   /** The job had no result to remove when it was forgotten. */
-  @Test
-  void shouldNotJudgeAJobByASuccessThatACutOffNodeTookForItsPredecessor() {
-    List<JobStore> facts = threeNodes();
-    long now = nodes.get(0).replicatedStore.epochMillis();
-    facts.get(0).save(timed(Verdict.UNKNOWN, now, now, 0), List.of());
-    stores.pass(3_000);
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldNotJudgeAJobByASuccessThatACutOffNodeTookForItsPredecessor(boolean dropsRemoval) {
+    List<JobStore> facts = threeNodesWithAnExpectedJob();
     nodes.get(2).isCutOff = true;
-    facts.get(0).save(timed(Verdict.LEFT, now, now, 0), List.of());
+    saveNow(facts.get(0), Verdict.LEFT, List.of());
     stores.pass(3_000);
-    facts.get(2).save(timed(Verdict.ALIVE, now + 6_000, now + 6_000, 0), run(Step.SUCCESS));
+    saveNow(facts.get(2), Verdict.ALIVE, run(Step.SUCCESS));
     nodes.get(2).isCutOff = false;
     stores.pass(600_000);
+    if (dropsRemoval) {
+      ReplicatedStore store = nodes.get(0).replicatedStore;
+      store.expire(store.runningMillis());
+      stores.pass(30_000);
+      assertThat(nodes).allMatch(it -> it.replicatedStore.fact(JobStore.JOB, "backup") == null);
+    }
 
     assertAfterMerge(facts, Verdict.ALIVE, start(facts.get(0), 0));
+  }
+
+  @Test
+  void shouldKeepASuccessIfBothSidesRegisterAJobWhosePredecessorLeftAResult() {
+    List<JobStore> facts = threeNodesWithAnExpectedJob();
+    nodes.get(2).isCutOff = true;
+    saveNow(facts.get(0), Verdict.LEFT, List.of());
+    stores.pass(3_000);
+    saveNow(facts.get(2), Verdict.ALIVE, run(Step.SUCCESS));
+    nodes.get(2).isCutOff = false;
+    stores.pass(30_000);
+
+    nodes.get(2).isCutOff = true;
+    long first = start(facts.get(0), 0);
+    stores.pass(10_000);
+    saveNow(facts.get(2), Verdict.ALIVE, run(Step.SUCCESS));
+    stores.pass(40_000);
+    facts.get(0).save(timed(Verdict.DEAD, first + 50_000, first, first), List.of());
+    stores.pass(20_000);
+    long second = nodes.get(0).replicatedStore.epochMillis();
+    facts.get(0).save(timed(Verdict.DEAD, first + 50_000, second, second), run(Step.START));
+
+    assertAfterMerge(facts, Verdict.ALIVE, second);
+  }
+
+  @Test
+  void shouldNotJudgeAJobThatStartsInAPartitionByTheSuccessOfItsPredecessor() {
+    List<JobStore> facts = threeNodesWithAnExpectedJob();
+    nodes.get(2).isCutOff = true;
+    saveNow(facts.get(2), Verdict.ALIVE, run(Step.SUCCESS));
+    stores.pass(30_000);
+    saveNow(facts.get(0), Verdict.LEFT, List.of());
+    stores.pass(200_000);
+
+    assertAfterMerge(facts, Verdict.ALIVE, start(facts.get(0), 0));
+  }
+
+  /** So the time of a removal's write cannot tell which job a run belongs to. */
+  @Test
+  void shouldKeepAHangThatBeganBeforeACutOffNodeSavedTheGoodbyeOfItsPredecessor() {
+    List<JobStore> facts = threeNodesWithAnExpectedJob();
+    nodes.get(2).isCutOff = true;
+    saveNow(facts.get(0), Verdict.LEFT, List.of());
+    stores.pass(2_000);
+    long first = start(facts.get(0), 0);
+    stores.pass(5_000);
+    saveNow(facts.get(2), Verdict.LEFT, List.of());
+    stores.pass(45_000);
+    facts.get(0).save(timed(Verdict.DEAD, first + 50_000, first, first), List.of());
+    stores.pass(50_000);
+    start(facts.get(2), 0);
+
+    assertAfterMerge(facts, Verdict.DEAD, first);
+  }
+
+  @Test
+  void shouldListAJobThatWasRetiredAfterAPurge() {
+    List<JobStore> facts = threeNodes();
+    purge("backup");
+    saveNow(facts.get(0), Verdict.UNKNOWN, List.of());
+    saveNow(facts.get(0), Verdict.LEFT, List.of());
+    stores.pass(3_000);
+
+    assertThat(facts).allMatch(it -> it.take("backup", null) != null);
+  }
+
+  @Test
+  void shouldKeepAHangAtANodeThatMissedTheRemovalAndTheNewRegistrationOfItsJob() {
+    List<JobStore> facts = threeNodesWithAnExpectedJob();
+    nodes.get(2).isCutOff = true;
+    saveNow(facts.get(0), Verdict.LEFT, List.of());
+    saveNow(facts.get(0), Verdict.UNKNOWN, List.of());
+    stores.pass(10_000);
+    saveNow(facts.get(2), Verdict.ALIVE, run(Step.SUCCESS));
+    stores.pass(5_000);
+    long first = start(facts.get(2), 0);
+    stores.pass(50_000);
+    facts.get(2).save(timed(Verdict.DEAD, first + 50_000, first, first), List.of());
+    stores.pass(10_000);
+    start(facts.get(0), 0);
+
+    assertAfterMerge(facts, Verdict.DEAD, first);
+  }
+
+  private List<JobStore> threeNodesWithAnExpectedJob() {
+    List<JobStore> facts = threeNodes();
+    saveNow(facts.get(0), Verdict.UNKNOWN, List.of());
+    stores.pass(3_000);
+    return facts;
+  }
+
+  private void saveNow(JobStore at, Verdict verdict, List<JobReport> reports) {
+    long now = nodes.get(0).replicatedStore.epochMillis();
+    at.save(timed(verdict, now, now, 0), reports);
   }
 
   /** A node that lacks the removal would write a generation that loses to it on the others. */
