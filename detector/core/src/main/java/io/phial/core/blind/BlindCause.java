@@ -37,7 +37,9 @@ public enum BlindCause {
   RESTART("Phial was down or had just started"),
   /** No node was subscribed at the MQTT broker. */
   BROKER_AWAY(
-      "the MQTT broker was away", "the MQTT broker is away", "the devices behind the broker"),
+      "no node was subscribed at the MQTT broker",
+      "the MQTT broker is away",
+      "the devices behind the broker"),
   /** So many services fell silent together that the network is the likelier fault. */
   CROWD("most services fell silent together"),
   /** This node has started, and a majority has yet to tell it which runs it has missed. */
