@@ -22,7 +22,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Stores a shard's clients and indexes them by id and by session. */
+/**
+ * Stores a shard's clients and indexes them by id and by session. Never keep a row number across
+ * ticks, because rows move when the table shrinks.
+ */
 final class ClientTable implements CheckedClients {
   static final int NONE = RowStorage.NONE;
 
