@@ -778,8 +778,12 @@ public final class Router {
       request.sentTo = null;
       return;
     }
-    if (answer.reply() == Status.UNKNOWN && request.reopening != null) {
-      // The last owner failed before it saved the client, so nobody else would report it.
+    // If the last owner failed before it saved the client, nobody else would report it. And a new
+    // owner may have heard only of an older connection, which does not replace this one.
+    boolean mayBeUnknown =
+        answer.reply() == Status.UNKNOWN
+            || (answer.reply() == Status.REPLACED && request.refusalOfOpening == null);
+    if (mayBeUnknown && request.reopening != null) {
       holdBehind(request.reopening, request, nowNanos);
       request.reopening = null;
       return;

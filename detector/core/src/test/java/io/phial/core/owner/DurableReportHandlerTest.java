@@ -196,6 +196,44 @@ class DurableReportHandlerTest {
   }
 
   @Test
+  void shouldApplyAGoodbyeAtANextOwnerThatHasHeardOnlyOfAnOlderConnection() {
+    connectUntoldOfItsReplacement();
+    ClusterFixture.Connection younger = f.n3.connect(tcp(1));
+    f.pass(100);
+    f.n1.isFrozen = true;
+    List<Reply> replies = younger.goodbye();
+    f.kill(f.n1, f.n3);
+    f.pass(200);
+    f.adopt(f.view);
+    f.pass(30_000);
+
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdict()).isEqualTo(LEFT);
+  }
+
+  @Test
+  void shouldIgnoreTheGoodbyeOfAnOlderConnectionThatItsNodeDescribesAgain() {
+    ClusterFixture.Connection older = connectUntoldOfItsReplacement();
+    f.n3.connect(tcp(1));
+    f.pass(100);
+    List<Reply> replies = older.goodbye();
+    f.heal();
+    f.pass(30_000);
+
+    assertThat(replies).containsExactly(Status.REPLACED);
+    assertThat(f.verdicts()).doesNotContain(LEFT).endsWith(DEAD);
+  }
+
+  private ClusterFixture.Connection connectUntoldOfItsReplacement() {
+    ClusterFixture.Connection connection = f.n2.connect(tcp(1));
+    f.pass(2_000);
+    connection.beat();
+    f.pass(100);
+    f.cut(f.n1, f.n2);
+    return connection;
+  }
+
+  @Test
   void shouldTakeAnAnnouncedSilenceToTheNextOwnerWithItsEnd() {
     int session = f.n3.register(udp(1));
     f.n1.isFrozen = true;
