@@ -215,6 +215,7 @@ class QuietOverSocketsTest {
       hasStalled.await();
       try (Socket waiting = new Socket(http.host(), http.port())) {
         write(waiting, "PUT " + beat);
+        // This is the length of the injected stall. A slow machine only makes it longer.
         Thread.sleep(Duration.ofNanos(ProtocolTimes.FAILOVER_NANOS_MIN));
         write(open, "PUT " + beat + "&quiet=1h");
         assertThat(answers.readLine()).startsWith("HTTP/1.1 200");
