@@ -1438,7 +1438,7 @@ public final class Owner {
   private void restorePrecedence(ClientRecord record, long stepMillis, long nowNanos) {
     long epochMillis = actions.epochMillisAt(nowNanos) - stepMillis;
     LastVerdict last = record.last();
-    // The step of a running service is that of its last beat, which may be by another clock.
+    // The step fits a running service's last beat. Another clock may have dated its durable report.
     boolean isMisdated =
         !record.isOver()
             && !record.spec().isJob()
