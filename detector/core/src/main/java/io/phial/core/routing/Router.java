@@ -139,7 +139,7 @@ public final class Router {
     /** Why the owner has refused the opening that this request waited for. */
     Reply.@Nullable Refused refusalOfOpening;
 
-    /** Introduces the connection whose end this request reports. */
+    /** Introduces the connection whose end or silence this request reports. */
     @Nullable Delivery reopening;
 
     /** The connection that it opens, which may have ended since. */
@@ -381,12 +381,8 @@ public final class Router {
    */
   public void request(Report report, long waitedNanos, Consumer<Reply> handler, long nowNanos) {
     RoutedConnection connection = connections.of(report.from());
-    boolean isEnd =
-        report instanceof Report.Goodbye
-            || report instanceof Report.Failure
-            || (report instanceof Report.Closed end && end.cause() == Report.Closed.Cause.LOST);
     Delivery reopening =
-        isEnd && connection != null && !connection.isReplaced() ? reopening(connection) : null;
+        connection == null || connection.isReplaced() ? null : reopeningFor(report, connection);
     track(connection, report, nowNanos - waitedNanos);
     if (report instanceof Report.Closed && connection != null && connection.isReplaced()) {
       // A new owner would take it for the end of the client's present connection.
@@ -727,10 +723,23 @@ public final class Router {
   /** Carries the time of the connection's last beat. Null while the client is quiet. */
   private @Nullable Delivery reopening(RoutedConnection connection) {
     long openNanos = connection.beatAfterNanos();
+    return openNanos < 0 ? null : reopening(connection, openNanos);
+  }
+
+  private Delivery reopening(RoutedConnection connection, long openNanos) {
     long beatNanos = connection.openedNanos + openNanos;
-    return openNanos < 0
-        ? null
-        : new Delivery(selfId, 0, opening(connection, openNanos, true), beatNanos, 0);
+    return new Delivery(selfId, 0, opening(connection, openNanos, true), beatNanos, 0);
+  }
+
+  /** Returns what an owner needs first if it does not know the connection of a report, or null. */
+  private @Nullable Delivery reopeningFor(Report report, RoutedConnection connection) {
+    return switch (report) {
+      // The opening stands in for the last beat of a quiet client.
+      case Report.Goodbye _, Report.Failure _, Report.Quiet _ ->
+          reopening(connection, Math.max(0, connection.beatAfterNanos()));
+      case Report.Closed end when end.cause() == Report.Closed.Cause.LOST -> reopening(connection);
+      default -> null;
+    };
   }
 
   /** If it is lost, the connection's next beat asks for it. */
@@ -783,7 +792,11 @@ public final class Router {
     boolean mayBeUnknown =
         answer.reply() == Status.UNKNOWN
             || (answer.reply() == Status.REPLACED && request.refusalOfOpening == null);
-    if (mayBeUnknown && request.reopening != null) {
+    // Sent again, a silence would follow the end of its connection, and could undo a goodbye.
+    boolean isOvertaken =
+        request.delivery.report() instanceof Report.Quiet quiet
+            && connections.of(quiet.from()) == null;
+    if (mayBeUnknown && request.reopening != null && !isOvertaken) {
       holdBehind(request.reopening, request, nowNanos);
       request.reopening = null;
       return;
@@ -807,8 +820,8 @@ public final class Router {
     request.answer(isUnheard ? NOT_REACHED : answer.reply());
   }
 
-  /** Sends an opening until it is answered, and then the end of its connection again. */
-  private void holdBehind(Delivery reopening, Request end, long nowNanos) {
+  /** Sends an opening until it is answered, and then a report of its connection again. */
+  private void holdBehind(Delivery reopening, Request held, long nowNanos) {
     Request opening =
         newRequest(
             reopening.report(),
@@ -816,9 +829,10 @@ public final class Router {
             null,
             ignored -> {},
             reopening.readNanos());
-    opening.followers.add(end);
-    end.isHeld = true;
-    end.sentTo = null;
+    opening.followers.add(held);
+    held.isHeld = true;
+    held.sentTo = null;
+    holdBehindOpening(opening);
     transmit(opening, nowNanos);
     requests.put(opening.delivery.request(), opening);
   }

@@ -212,6 +212,54 @@ class DurableReportHandlerTest {
   }
 
   @Test
+  void shouldApplyASilenceAtANextOwnerThatHasHeardOnlyOfAnOlderConnection() {
+    connectUntoldOfItsReplacement();
+    Connection younger = f.n3.connect(tcp(1));
+    f.pass(100);
+    f.n1.isFrozen = true;
+    List<Reply> replies = younger.quiet(60_000);
+    f.kill(f.n1, f.n3);
+    f.pass(200);
+    f.adopt(f.view);
+    f.pass(50_000);
+
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(younger.calls).doesNotContain("replaced");
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+    f.pass(30_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldApplyTheGoodbyeOfAQuietClientAtANextOwnerThatHasHeardOnlyOfAnOlderConnection() {
+    connectUntoldOfItsReplacement();
+    Connection younger = f.n3.connect(tcp(1));
+    f.pass(100);
+    younger.quiet(60_000);
+    f.pass(100);
+    f.kill(f.n1);
+    f.pass(5_000);
+    List<Reply> replies = younger.goodbye();
+    f.pass(90_000);
+
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
+
+  @Test
+  void shouldIgnoreTheSilenceOfAnOlderConnectionThatItsNodeDescribesAgain() {
+    Connection older = connectUntoldOfItsReplacement();
+    f.n3.connect(tcp(1));
+    f.pass(100);
+    List<Reply> replies = older.quiet(60_000);
+    f.heal();
+    f.pass(30_000);
+
+    assertThat(replies).containsExactly(Status.REPLACED);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
   void shouldIgnoreTheGoodbyeOfAnOlderConnectionThatItsNodeDescribesAgain() {
     ClusterFixture.Connection older = connectUntoldOfItsReplacement();
     f.n3.connect(tcp(1));
