@@ -163,8 +163,11 @@ final class ConnectionReportHandler extends ReportHandler {
             && (shard.silenceNanos(row, nowNanos) == Shard.SILENCE_UNKNOWN
                 || shard.isStillConnected(row))
             && shard.spec(row).transport() == Transport.TCP;
+    // The beat that ended a silence may have come before its connection was known here. If there
+    // was one, the access node now describes it.
+    Reply reply = shard.isQuiet(row) ? Status.UNKNOWN : Reply.APPLIED;
     if (!senders.isFromHolder(delivery, row) && !isUnheard) {
-      return Reply.APPLIED;
+      return reply;
     }
     shard.attach(row, null);
     shard.onDisconnected(row);
@@ -176,7 +179,7 @@ final class ConnectionReportHandler extends ReportHandler {
     } else if (closed.cause() == Report.Closed.Cause.RELEASED) {
       shard.onAccessNodeLost(row, delivery.origin(), nowNanos);
     }
-    return Reply.APPLIED;
+    return reply;
   }
 
   void onAccessNodeLost(String node, long nowNanos) {

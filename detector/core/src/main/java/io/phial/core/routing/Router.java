@@ -588,11 +588,16 @@ public final class Router {
   }
 
   private void transmit(Request request, long nowNanos) {
-
     String node =
         request.addressee != null ? request.addressee : ownerOf(request.delivery.report());
     request.sentTo = !request.isHeld && offer(node, request.delivery, nowNanos) ? node : null;
     request.wasSent |= request.sentTo != null;
+    if (request.sentTo != null
+        && request.delivery.report() instanceof Report.Quiet quiet
+        && connections.of(quiet.from()) instanceof RoutedConnection connection) {
+      // Beats never wait, so the one that has ended this silence may have overtaken it.
+      repeatOpen(reopening(connection), nowNanos);
+    }
   }
 
   private void abandon(Request request, Reply.Refused refusal) {

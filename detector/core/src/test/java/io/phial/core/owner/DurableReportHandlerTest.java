@@ -260,6 +260,56 @@ class DurableReportHandlerTest {
   }
 
   @Test
+  void shouldEndASilenceThatIsSentAgainAfterTheNextBeat() {
+    connectUntoldOfItsReplacement();
+    Connection younger = f.n3.connect(tcp(1));
+    younger.quiet(600_000);
+    f.pass(100);
+    f.kill(f.n1);
+    f.pass(3_000);
+    f.n2.isFrozen = true;
+    younger.quiet(600_000);
+    f.pass(150);
+    younger.beat();
+    f.pass(300);
+    f.n2.isFrozen = false;
+    f.pass(30_000);
+
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldEndASilenceIfANewOwnerGetsTheNextBeatTogetherWithTheClose() {
+    Connection client = f.n3.connect(tcp(1));
+    client.quiet(600_000);
+    f.pass(100);
+    f.kill(f.n1);
+    f.pass(5_000);
+    f.n2.isFrozen = true;
+    client.beat();
+    client.close();
+    f.pass(300);
+    f.n2.isFrozen = false;
+    f.pass(30_000);
+
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldKeepASilenceWhenAnOlderConnectionCloses() {
+    Connection older = connectUntoldOfItsReplacement();
+    Connection younger = f.n3.connect(tcp(1));
+    f.pass(100);
+    younger.quiet(600_000);
+    younger.close();
+    older.close();
+    f.heal();
+    f.pass(60_000);
+
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+  }
+
+  @Test
   void shouldIgnoreTheGoodbyeOfAnOlderConnectionThatItsNodeDescribesAgain() {
     ClusterFixture.Connection older = connectUntoldOfItsReplacement();
     f.n3.connect(tcp(1));
