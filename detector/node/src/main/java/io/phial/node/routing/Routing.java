@@ -549,6 +549,9 @@ public final class Routing implements ReportSink {
 
   /** Doubles as the task of its own beats, so that a beat for this node allocates nothing. */
   private final class Handle extends RoutedConnection implements Connection, ShardLoop.Task {
+    /** Outlasts the connection, because a beat still counts if the close is queued behind it. */
+    private volatile int numberOfBeats;
+
     Handle(ConnectionListener listener, long openedNanos) {
       super(UNDECLARED, listener, openedNanos);
     }
@@ -576,7 +579,12 @@ public final class Routing implements ReportSink {
     public void beat() {
       long nowNanos = loop.nowNanos();
       int slot = Slots.slotOf(spec().id());
+      int number = number();
+      if (number == 0) {
+        return;
+      }
       if (!isRefusing && (isOwn(slot) || spec().anonymous()) && waitedNanos(nowNanos) == 0) {
+        numberOfBeats = number;
         onBeat(nowNanos);
         if (!shards.ofSlot(slot).offer(this)) {
           onDropped(Report.Input.CONNECTIONS, nowNanos);
@@ -588,10 +596,7 @@ public final class Routing implements ReportSink {
 
     @Override
     public void run(ShardLoop shard, long nowNanos) {
-      int number = number();
-      if (number != 0) {
-        shard.owner().onLocalBeat(spec().id(), number, nowNanos);
-      }
+      shard.owner().onLocalBeat(spec().id(), numberOfBeats, nowNanos);
     }
 
     @Override

@@ -28,6 +28,7 @@ import io.phial.node.eventloop.Loop;
 import io.phial.node.eventloop.VertxLoop;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.owner.ClientStore;
+import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
 import io.phial.node.owner.ShardsFixture;
 import io.phial.node.replication.ReplicatedStoresFixture;
@@ -137,6 +138,28 @@ class RoutingTest {
                   shards.ofId(id).ask((loop, now) -> loop.shard().verdict(loop.shard().rowOf(id))))
               == Verdict.ALIVE;
         });
+  }
+
+  @Test
+  void shouldCountABeatWhoseConnectionClosesBeforeItsShardGetsToIt() throws Exception {
+    start();
+    ReportSink.Connection connection = routing.connection(new Listener());
+    await(connection.declare(CLIENT));
+    await(connection.request(from -> new Report.Quiet(from, 600_000)));
+    ShardLoop shard = shards.ofId(CLIENT.id());
+
+    // The shard is busy with this task until both are queued.
+    await(
+        await(
+            shard.ask((loop, now) -> {
+              connection.beat();
+              return connection.request(
+                  from -> new Report.Closed(from, Report.Closed.Cause.REDIRECTED));
+            })));
+
+    boolean isQuiet =
+        await(shard.ask((loop, now) -> loop.shard().isQuiet(loop.shard().rowOf(CLIENT.id()))));
+    assertThat(isQuiet).isFalse();
   }
 
   @Test
