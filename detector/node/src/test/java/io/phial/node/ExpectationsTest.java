@@ -145,6 +145,19 @@ class ExpectationsTest {
   }
 
   @Test
+  void shouldKeepARunThatFailsRightAfterAPurge() throws Exception {
+    PhialNode node = start(Map.of());
+    send(node, "PUT", "/v1/clients/shop/web/beat?interval=1h");
+    send(node, "PUT", "/v1/clients/shop/backup/beat?interval=1d&exit=0");
+
+    send(node, "DELETE", "/v1/admin/prefixes/shop/");
+    send(node, "PUT", "/v1/clients/shop/backup/beat?interval=1d&exit=3");
+
+    until("the purge is over", () -> !json(node, "/v1/clients").toString().contains("shop/web"));
+    assertThat(json(node, "/v1/clients").findValuesAsText("verdict")).containsExactly("DEAD");
+  }
+
+  @Test
   void shouldMissMembersThatLeftPolitely() throws Exception {
     PhialNode node = start(Map.of("expect.ids", "shop/web/ min=2"));
     for (String id : List.of("shop/web/0", "shop/web/a/1", "shop/webhook")) {

@@ -774,13 +774,20 @@ public final class Owner {
   /**
    * Makes some of the chosen clients LEFT, because an operator frees the room of their prefix. The
    * bound and the result are those of {@link Shard#forEachRowBelow}.
+   *
+   * @param orderNanos when this node learned of the order; a durable report since then is kept
    */
-  public int retireSome(int bound, String prefix, Predicate<String> isChosen, long nowNanos) {
+  public int retireSome(
+      int bound, String prefix, Predicate<String> isChosen, long orderNanos, long nowNanos) {
     return changeSome(
         bound,
         nowNanos,
         row -> {
-          if (shard.verdict(row) != Verdict.LEFT && isChosen.test(shard.id(row))) {
+          if (shard.verdict(row) == Verdict.LEFT || !isChosen.test(shard.id(row))) {
+            return;
+          }
+          long ageNanos = precedence.durableReportAgeNanos(shard.id(row), nowNanos);
+          if (ageNanos < 0 || ageNanos >= nowNanos - orderNanos) {
             shard.onGoodbye(row, "an operator has forgotten all of " + prefix, nowNanos);
           }
         });

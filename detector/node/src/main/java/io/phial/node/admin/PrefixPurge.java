@@ -67,8 +67,9 @@ public final class PrefixPurge {
     if (replicatedStore.isOwn(order)) {
       replicatedStore.loop().later(DROP_MILLIS, replicatedStore::dropRemovals);
     }
+    long orderNanos = replicatedStore.loop().nowNanos();
     onOwners.accept(turn -> {
-      Step retire = (bound, now) -> turn.owner.retireSome(bound, prefix, isChosen, now);
+      Step retire = (bound, now) -> turn.owner.retireSome(bound, prefix, isChosen, orderNanos, now);
       Step drop = (bound, now) -> turn.owner.dropSomeRetired(bound, isChosen, now);
       Runnable dropAll = () -> walk(turn, DROP_MILLIS, drop, Integer.MAX_VALUE, () -> {});
       walk(turn, 1, retire, Integer.MAX_VALUE, dropAll);
