@@ -8,6 +8,7 @@ import io.phial.core.alert.AlertTable.SavedAlert;
 import io.phial.core.alert.HealthSurvey;
 import io.phial.core.alert.Incident;
 import io.phial.core.alert.NodeProblem;
+import io.phial.core.health.Health;
 import io.phial.node.admin.AvailabilityQuery;
 import io.phial.node.replication.JobStore;
 import io.phial.node.replication.NotificationRows;
@@ -368,6 +369,13 @@ public final class AlertEvaluator {
     Map<String, List<String>> silentAtOthers = new HashMap<>();
     unheardByOthers.forEach((node, unheard) -> silentAtOthers.put(node, unheard.nodes));
     AlertTable.Input present = survey.present(facts.failedRuns(), silentAtOthers);
+    // Nor is one that was expected again meanwhile. Its alert says nothing about the new job.
+    rows.stream()
+        .filter(row -> row.hasJob() && !present.isPartial())
+        .flatMap(row -> row.clients().stream())
+        .filter(id -> present.clients().watched().get(id) == Health.UNCERTAIN)
+        .filter(id -> JobStore.isNewSuccessor(replicatedStore, id))
+        .forEach(id -> table.retire(List.of(), id, nowMillis));
     incidents.apply(table);
     table.loading(present.isPartial() && nowNanos - joinedNanos < LOADING_NANOS);
     table.step(present, nowMillis);

@@ -92,7 +92,7 @@ public final class JobStore {
   /** The key of the logical clock at which a job was registered after a removal. */
   private static final String REGISTERED = "registeredClock";
 
-  /** The key of the generation of the job that a result was taken for. */
+  /** The key of the generation of the job that a result or failure was taken for. */
   private static final String OF_JOB = "jobGeneration";
 
   private static final long REPEAT_MICROS = Report.AGE_NANOS_MAX / 1_000;
@@ -279,7 +279,7 @@ public final class JobStore {
     outdated.remove(id);
     known.remove(id);
     Row job = replicatedStore.fact(JOB, id);
-    Row failure = replicatedStore.present(FAILURE, id);
+    Row failure = isOfPredecessor(FAILURE, id) ? null : replicatedStore.present(FAILURE, id);
     if (job == null
         || (job.isRemoval() && replicatedStore.runningMillis() - job.bornMillis() > retentionMillis)
         || isPurged(replicatedStore, id)) {
@@ -333,19 +333,27 @@ public final class JobStore {
         : record;
   }
 
-  /**
-   * Ignores a result that a cut-off node has taken for an earlier job of this id. The generation
-   * alone cannot tell, because that node may have missed the new registration too.
-   */
   private @Nullable Row resultRow(String id) {
-    Row result = replicatedStore.present(RESULT, id);
+    return isOfPredecessor(RESULT, id) ? null : replicatedStore.present(RESULT, id);
+  }
+
+  /**
+   * Returns whether a cut-off node has taken a result or failure for an earlier job of this id. The
+   * generation alone cannot tell, because that node may have missed the new registration too.
+   */
+  private boolean isOfPredecessor(String kind, String id) {
+    Row end = replicatedStore.present(kind, id);
     Row job = replicatedStore.fact(JOB, id);
-    boolean isEarlier =
-        result != null
-            && job != null
-            && detail(result, OF_JOB, 0) < job.generation()
-            && result.clock() < detail(job, REGISTERED, 0);
-    return isEarlier ? null : result;
+    return end != null
+        && job != null
+        && detail(end, OF_JOB, 0) < job.generation()
+        && end.clock() < detail(job, REGISTERED, 0);
+  }
+
+  /** Returns whether a job was registered again after a removal, and has no run or verdict yet. */
+  public static boolean isNewSuccessor(ReplicatedStore store, String id) {
+    Row job = store.present(JOB, id);
+    return job != null && job.generation() > 0 && job.text().state().equals(Verdict.UNKNOWN.name());
   }
 
   /** Returns the starts in a job's row that neither a result nor a purge has ended. */
@@ -511,8 +519,11 @@ public final class JobStore {
       long reportClock = clockOfReport(record);
       successes.put(id, new Success(reportClock, runningMillisAt(reportClock)));
     }
+    long generation = before == null ? 0 : before.generation() + (isListed ? 0 : 1);
     if (end != null && end.step() == Step.FAILURE && !isRetired) {
-      Row failure = writeFailure(record, "", details);
+      Row failure =
+          writeFailure(
+              record, "", generation == 0 ? details : json.put(OF_JOB, generation).encode());
       failures.put(id, new Failure(failure.text(), runningMillisAt(clockOfReport(record))));
       rows.add(failure);
     } else if (isLatest
@@ -529,7 +540,6 @@ public final class JobStore {
     } else if (reports.stream().anyMatch(run -> run.step() == Step.FAILURE)) {
       rows.add(replicatedStore.declare(new Row.Text(UNALERTED, id, "", details)));
     }
-    long generation = before == null ? 0 : before.generation() + (isListed ? 0 : 1);
     String state = isRetired ? Row.REMOVED : record.verdict().name();
     rows.add(replicatedStore.write(new Row.Text(JOB, id, state, details), generation, clock));
     if (!reports.isEmpty() && !isRetired) {

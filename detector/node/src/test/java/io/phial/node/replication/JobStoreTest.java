@@ -584,6 +584,28 @@ final class JobStoreTest {
     assertAfterMerge(facts, Verdict.ALIVE, start(facts.get(0), 0));
   }
 
+  @ParameterizedTest
+  @CsvSource({"true, UNKNOWN", "false, DEAD"})
+  void shouldCountAFailureAtACutOffNodeOnlyIfItFollowsTheNewRegistration(
+      boolean isEarlier, Verdict verdict) {
+    List<JobStore> facts = threeNodesWithAnExpectedJob();
+    nodes.get(2).isCutOff = true;
+    if (isEarlier) {
+      saveNow(facts.get(2), Verdict.DEAD, run(Step.FAILURE));
+    }
+    stores.pass(3_000);
+    saveNow(facts.get(0), Verdict.LEFT, List.of());
+    saveNow(facts.get(0), Verdict.UNKNOWN, List.of());
+    stores.pass(3_000);
+    if (!isEarlier) {
+      saveNow(facts.get(2), Verdict.DEAD, run(Step.FAILURE));
+    }
+    nodes.get(2).isCutOff = false;
+    stores.pass(30_000);
+
+    assertThat(facts).allMatch(it -> it.take("backup", null).verdict() == verdict);
+  }
+
   @Test
   void shouldKeepASuccessIfBothSidesRegisterAJobWhosePredecessorLeftAResult() {
     List<JobStore> facts = threeNodesWithAnExpectedJob();
