@@ -1,6 +1,7 @@
 package io.phial.core.owner;
 
 import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
 
 import io.phial.Verdict;
 import io.phial.core.owner.ReportPrecedence.Priority;
@@ -93,7 +94,12 @@ final class DurableReportHandler extends ReportHandler {
       shard.onBeat(row, -1, nowNanos);
     }
     boolean isNew = announce(delivery, row, quiet.millis(), nowNanos);
-    if (!isNew && sequence >= 0 && shard.isLost(row, sequence)) {
+    // A client that has registered at another owner counts anew, so its numbers only seem old.
+    boolean mayCountAnew =
+        shard.isOvertaken(row, sequence)
+            && !shard.isQuiet(row)
+            && shard.silenceNanos(row, nowNanos) > nowNanos - delivery.readNanos() + SECOND;
+    if (!isNew && sequence >= 0 && (shard.isLost(row, sequence) || mayCountAnew)) {
       return Status.UNKNOWN;
     } else if (!isNew && sequence >= 0 && !shard.isOvertaken(row, sequence)) {
       // No beat has followed the announcement, so it can take the later date of this repeat.

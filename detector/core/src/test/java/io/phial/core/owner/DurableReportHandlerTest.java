@@ -332,6 +332,16 @@ class DurableReportHandlerTest {
   }
 
   @Test
+  void shouldNotConfirmASilenceWithAnOldNumberThatComesLongAfterTheLastBeat() {
+    int session = f.n3.register(udp(1));
+    f.n3.beat(session, 10);
+    assertThat(f.n3.quiet(session, 7, 30_000)).containsExactly(APPLIED);
+    f.pass(2_000);
+
+    assertThat(f.n3.quiet(session, 7, 30_000)).containsExactly(Status.UNKNOWN);
+  }
+
+  @Test
   void shouldTakeAnAnnouncedSilenceToTheNextOwnerWithItsEnd() {
     int session = f.n3.register(udp(1));
     f.n1.isFrozen = true;
