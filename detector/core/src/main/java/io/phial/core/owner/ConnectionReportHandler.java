@@ -40,7 +40,12 @@ final class ConnectionReportHandler extends ReportHandler {
     long openedNanos = delivery.earliestNanos() - open.openNanos();
     ActiveConnection holder =
         new ActiveConnection(
-            delivery.origin(), open.from().number(), openedNanos, open.details(), isRun);
+            delivery.origin(),
+            open.from().number(),
+            openedNanos,
+            open.details(),
+            isRun,
+            open.isRepeat());
     ActiveConnection rival = senders.isFromHolder(delivery, row) ? null : senders.holder(row);
     ClientSpec known = row == Shard.NONE ? null : shard.spec(row);
     long intervalNanos = known != null ? known.intervalNanos() : spec.intervalNanos();
@@ -167,7 +172,8 @@ final class ConnectionReportHandler extends ReportHandler {
     // was one, the access node now describes it.
     Reply reply = shard.isQuiet(row) ? Status.UNKNOWN : Reply.APPLIED;
     if (!senders.isFromHolder(delivery, row) && !isUnheard) {
-      return reply;
+      ActiveConnection holder = senders.holder(row);
+      return holder != null && holder.isRepeat() ? Status.UNKNOWN : reply;
     }
     shard.attach(row, null);
     shard.onDisconnected(row);

@@ -24,9 +24,15 @@ final class SenderTracker {
    * The connection that speaks for a client. Attached to the client's row.
    *
    * @param isRun whether it is one run of an expected job. Its beats then count for nothing.
+   * @param isRepeat whether its node has only described it again, so that a younger one may exist
    */
   record ActiveConnection(
-      String node, int number, long openedNanos, ConnectionDetails details, boolean isRun) {}
+      String node,
+      int number,
+      long openedNanos,
+      ConnectionDetails details,
+      boolean isRun,
+      boolean isRepeat) {}
 
   /** Attached instead if a datagram client has also beaten outside its session. */
   static final Object OUTSIDE_SESSION = new Object();

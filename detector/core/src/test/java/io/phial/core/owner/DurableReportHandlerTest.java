@@ -247,6 +247,21 @@ class DurableReportHandlerTest {
   }
 
   @Test
+  void shouldApplyACloseAtANextOwnerThatHasHeardOnlyOfAnOlderConnection() {
+    connectUntoldOfItsReplacement();
+    Connection younger = f.n3.connect(tcp(1));
+    f.pass(100);
+    f.n1.isFrozen = true;
+    younger.close();
+    f.kill(f.n1, f.n3);
+    f.pass(200);
+    f.adopt(f.view);
+    f.pass(30_000);
+
+    assertThat(f.events.getLast().change().reason()).startsWith("connection closed");
+  }
+
+  @Test
   void shouldIgnoreTheSilenceOfAnOlderConnectionThatItsNodeDescribesAgain() {
     Connection older = connectUntoldOfItsReplacement();
     f.n3.connect(tcp(1));
