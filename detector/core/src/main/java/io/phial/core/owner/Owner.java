@@ -775,7 +775,7 @@ public final class Owner {
    * Makes some of the chosen clients LEFT, because an operator frees the room of their prefix. The
    * bound and the result are those of {@link Shard#forEachRowBelow}.
    *
-   * @param orderNanos when this node learned of the order; a durable report since then is kept
+   * @param orderNanos when the order was given; a durable report since then is kept
    */
   public int retireSome(
       int bound, String prefix, Predicate<String> isChosen, long orderNanos, long nowNanos) {

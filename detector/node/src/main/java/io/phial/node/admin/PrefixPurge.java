@@ -1,5 +1,6 @@
 package io.phial.node.admin;
 
+import io.phial.common.Nanos;
 import io.phial.core.owner.Owner;
 import io.phial.core.replication.Row;
 import io.phial.node.admin.AdminWriter.Author;
@@ -67,9 +68,12 @@ public final class PrefixPurge {
     if (replicatedStore.isOwn(order)) {
       replicatedStore.loop().later(DROP_MILLIS, replicatedStore::dropRemovals);
     }
-    long orderNanos = replicatedStore.loop().nowNanos();
+    // A node that was cut off hears of the order late, perhaps after the next job's first run.
+    long ageMillis = replicatedStore.runningMillis() - order.bornMillis();
+    long orderNanos = replicatedStore.loop().nowNanos() - ageMillis * Nanos.MILLI;
+    Predicate<String> isOld = isChosen.and(id -> !JobStore.hasRunSince(replicatedStore, id, order));
     onOwners.accept(turn -> {
-      Step retire = (bound, now) -> turn.owner.retireSome(bound, prefix, isChosen, orderNanos, now);
+      Step retire = (bound, now) -> turn.owner.retireSome(bound, prefix, isOld, orderNanos, now);
       Step drop = (bound, now) -> turn.owner.dropSomeRetired(bound, isChosen, now);
       Runnable dropAll = () -> walk(turn, DROP_MILLIS, drop, Integer.MAX_VALUE, () -> {});
       walk(turn, 1, retire, Integer.MAX_VALUE, dropAll);

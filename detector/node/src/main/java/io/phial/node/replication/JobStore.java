@@ -374,6 +374,12 @@ public final class JobStore {
         && (!job.text().details().equals("{}") || isPurged(store, id));
   }
 
+  /** Returns whether a job has reported a run after another row was written. */
+  public static boolean hasRunSince(ReplicatedStore store, String id, Row other) {
+    Row job = store.present(JOB, id);
+    return job != null && job.clock() > other.clock();
+  }
+
   /** Returns whether a job is removed, and an operator has purged its prefix since. */
   private static boolean isPurged(ReplicatedStore store, String id) {
     Row job = store.fact(JOB, id);

@@ -660,6 +660,21 @@ final class JobStoreTest {
   }
 
   @Test
+  void shouldTellARunAfterAPurgeFromOneBeforeIt() {
+    List<JobStore> facts = threeNodes();
+    ReplicatedStore store = nodes.get(2).replicatedStore;
+    saveNow(facts.get(0), Verdict.ALIVE, run(Step.SUCCESS));
+    stores.pass(1_000);
+    Row order = nodes.get(1).replicatedStore.declare(new Row.Text(JobStore.PURGE, "b*", "", "{}"));
+    stores.pass(1_000);
+    assertThat(JobStore.hasRunSince(store, "backup", order)).isFalse();
+
+    saveNow(facts.get(0), Verdict.DEAD, run(Step.FAILURE));
+    stores.pass(1_000);
+    assertThat(JobStore.hasRunSince(store, "backup", order)).isTrue();
+  }
+
+  @Test
   void shouldListAJobThatWasRetiredAfterAPurge() {
     List<JobStore> facts = threeNodes();
     purge("backup");
