@@ -92,6 +92,9 @@ public final class JobStore {
   /** The key of the logical clock at which a job was registered after a removal. */
   private static final String REGISTERED = "registeredClock";
 
+  /** The key of the logical clock of that removal, if it was an operator's. */
+  private static final String FORGOTTEN = "forgottenClock";
+
   /** The key of the generation of the job that a result or failure was taken for. */
   private static final String OF_JOB = "jobGeneration";
 
@@ -339,7 +342,8 @@ public final class JobStore {
 
   /**
    * Returns whether a cut-off node has taken a result or failure for an earlier job of this id. The
-   * generation alone cannot tell, because that node may have missed the new registration too.
+   * generation alone cannot tell, because that node may have missed the new registration too. A
+   * failure between the removal and that registration counts, as it would have on a single node.
    */
   private boolean isOfPredecessor(String kind, String id) {
     Row end = replicatedStore.present(kind, id);
@@ -347,13 +351,15 @@ public final class JobStore {
     return end != null
         && job != null
         && detail(end, OF_JOB, 0) < job.generation()
-        && end.clock() < detail(job, REGISTERED, 0);
+        && end.clock() < detail(job, kind.equals(FAILURE) ? FORGOTTEN : REGISTERED, 0);
   }
 
-  /** Returns whether a job was registered again after a removal, and has no run or verdict yet. */
+  /** Returns whether a job was forgotten and registered again, and has no run or verdict yet. */
   public static boolean isNewSuccessor(ReplicatedStore store, String id) {
     Row job = store.present(JOB, id);
-    return job != null && job.generation() > 0 && job.text().state().equals(Verdict.UNKNOWN.name());
+    return job != null
+        && detail(job, FORGOTTEN, 0) != 0
+        && job.text().state().equals(Verdict.UNKNOWN.name());
   }
 
   /** Returns the starts in a job's row that neither a result nor a purge has ended. */
@@ -495,6 +501,11 @@ public final class JobStore {
             "record", ClientRecordCodec.encode(record), AFTER, resultClocks.getOrDefault(id, 0L));
     if (before != null && !isRetired && (!isListed || before.generation() > 0)) {
       json.put(REGISTERED, isListed ? detail(before, REGISTERED, 0) : replicatedStore.clock());
+      json.put(
+          FORGOTTEN,
+          isForgotten(replicatedStore, id)
+              ? detail(before, WRITTEN, before.clock())
+              : detail(before, FORGOTTEN, 0));
     }
     if (record.startedEpochMillis() != 0 && !isRetired) {
       var starts = new OpenStarts(resultClocks.getOrDefault(id, 0L));

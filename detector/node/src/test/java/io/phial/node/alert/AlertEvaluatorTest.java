@@ -242,16 +242,16 @@ class AlertEvaluatorTest {
     assertThat(chat.stream().anyMatch(it -> it.contains("no longer expected"))).isEqualTo(closes);
   }
 
-  /** In generation 0, a node that lacks the job's record has registered it. */
   @ParameterizedTest
   @CsvSource({"1, UNCERTAIN, true", "0, UNCERTAIN, false", "1, RUN_FAILED, false"})
   void shouldCloseTheAlertOfAJobThatWasForgottenAndExpectedAgain(
-      long generation, Health health, boolean closes) throws Exception {
+      long forgottenClock, Health health, boolean closes) throws Exception {
     var store = new Node("n1", 0).process.replicatedStore;
     set("shop/backup", Health.RUN_FAILED);
     assertThat(pass(55)).contains("ALERT: shop/backup");
 
-    store.write(new Row.Text(JobStore.JOB, "shop/backup", "UNKNOWN", "{}"), generation, 1);
+    String details = "{\"forgottenClock\":" + forgottenClock + "}";
+    store.write(new Row.Text(JobStore.JOB, "shop/backup", "UNKNOWN", details), 1, 1);
     set("shop/backup", health);
     pass(90);
 

@@ -586,7 +586,7 @@ final class JobStoreTest {
 
   @ParameterizedTest
   @CsvSource({"true, UNKNOWN", "false, DEAD"})
-  void shouldCountAFailureAtACutOffNodeOnlyIfItFollowsTheNewRegistration(
+  void shouldCountAFailureAtACutOffNodeOnlyIfItFollowsTheRemovalOfItsJob(
       boolean isEarlier, Verdict verdict) {
     List<JobStore> facts = threeNodesWithAnExpectedJob();
     nodes.get(2).isCutOff = true;
@@ -595,11 +595,12 @@ final class JobStoreTest {
     }
     stores.pass(3_000);
     saveNow(facts.get(0), Verdict.LEFT, List.of());
-    saveNow(facts.get(0), Verdict.UNKNOWN, List.of());
     stores.pass(3_000);
     if (!isEarlier) {
       saveNow(facts.get(2), Verdict.DEAD, run(Step.FAILURE));
     }
+    stores.pass(3_000);
+    saveNow(facts.get(0), Verdict.UNKNOWN, List.of());
     nodes.get(2).isCutOff = false;
     stores.pass(30_000);
 
@@ -657,6 +658,19 @@ final class JobStoreTest {
     start(facts.get(2), 0);
 
     assertAfterMerge(facts, Verdict.DEAD, first);
+  }
+
+  @Test
+  void shouldNotTakeAJobThatAFullNodeHadDroppedForTheSuccessorOfAForgottenOne() {
+    JobStore owner = threeNodesWithAnExpectedJob().get(0);
+    ReplicatedStore store = nodes.get(0).replicatedStore;
+    owner.remove("backup");
+    saveNow(owner, Verdict.UNKNOWN, List.of());
+    assertThat(JobStore.isNewSuccessor(store, "backup")).isFalse();
+
+    saveNow(owner, Verdict.LEFT, List.of());
+    saveNow(owner, Verdict.UNKNOWN, List.of());
+    assertThat(JobStore.isNewSuccessor(store, "backup")).isTrue();
   }
 
   @Test
