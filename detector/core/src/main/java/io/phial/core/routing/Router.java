@@ -592,11 +592,10 @@ public final class Router {
         request.addressee != null ? request.addressee : ownerOf(request.delivery.report());
     request.sentTo = !request.isHeld && offer(node, request.delivery, nowNanos) ? node : null;
     request.wasSent |= request.sentTo != null;
-    if (request.sentTo != null
-        && request.delivery.report() instanceof Report.Quiet quiet
-        && connections.of(quiet.from()) instanceof RoutedConnection connection) {
+    if (request.sentTo != null && request.delivery.report() instanceof Report.Quiet quiet) {
       // Beats never wait, so the one that has ended this silence may have overtaken it.
-      repeatOpen(reopening(connection), nowNanos);
+      RoutedConnection connection = connections.of(quiet.from());
+      repeatOpen(connection == null ? null : reopening(connection), nowNanos);
     }
   }
 
