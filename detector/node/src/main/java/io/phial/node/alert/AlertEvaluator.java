@@ -369,7 +369,7 @@ public final class AlertEvaluator {
     Map<String, List<String>> silentAtOthers = new HashMap<>();
     unheardByOthers.forEach((node, unheard) -> silentAtOthers.put(node, unheard.nodes));
     AlertTable.Input present = survey.present(facts.failedRuns(), silentAtOthers);
-    // Nor is one that was expected again meanwhile. Its alert says nothing about the new job.
+    // A job that was expected again right after its removal may never have been seen LEFT.
     rows.stream()
         .filter(row -> row.hasJob() && !present.isPartial())
         .flatMap(row -> row.clients().stream())
