@@ -173,7 +173,10 @@ final class ConnectionReportHandler extends ReportHandler {
     Reply reply = shard.isQuiet(row) ? Status.UNKNOWN : Reply.APPLIED;
     if (!senders.isFromHolder(delivery, row) && !isUnheard) {
       ActiveConnection holder = senders.holder(row);
-      return holder != null && holder.isRepeat() ? Status.UNKNOWN : reply;
+      // A stall can give two connections of one node the same age, so the closed one would win.
+      boolean mayBeYounger =
+          holder != null && holder.isRepeat() && !holder.node().equals(delivery.origin());
+      return mayBeYounger ? Status.UNKNOWN : reply;
     }
     shard.attach(row, null);
     shard.onDisconnected(row);

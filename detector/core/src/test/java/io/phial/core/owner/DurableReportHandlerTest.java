@@ -337,6 +337,25 @@ class DurableReportHandlerTest {
     assertThat(f.verdicts()).doesNotContain(LEFT).endsWith(DEAD);
   }
 
+  @Test
+  void shouldKeepTheLiveOneOfTwoConnectionsThatAStallHasGivenTheSameAge() {
+    f.n3.connect(tcp(1)).close();
+    f.kill(f.n1, f.n3);
+    f.n3.isFrozen = true;
+    f.pass(1_000);
+    f.n3.isFrozen = false;
+    Connection first = f.new Connection(f.n3, tcp(1), f.now - SECOND);
+    Connection live = f.new Connection(f.n3, tcp(1), f.now - SECOND);
+    f.n3.router.open(first.routed, tcp(1), SECOND, reply -> {}, f.now);
+    var close = new Report.Closed(first.routed.sender(), Report.Closed.Cause.LOST);
+    f.n3.router.request(close, SECOND, reply -> {}, f.now);
+    f.n3.router.open(live.routed, tcp(1), SECOND, reply -> {}, f.now);
+    f.adopt(f.view);
+    f.pass(500);
+
+    assertThat(live.calls).isEmpty();
+  }
+
   private ClusterFixture.Connection connectUntoldOfItsReplacement() {
     ClusterFixture.Connection connection = f.n2.connect(tcp(1));
     f.pass(2_000);
