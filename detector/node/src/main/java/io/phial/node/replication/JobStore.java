@@ -92,7 +92,7 @@ public final class JobStore {
   /** The key of the logical clock at which a job was registered after a removal. */
   private static final String REGISTERED = "registeredClock";
 
-  /** The key of the logical clock of that removal, if it was an operator's. */
+  /** The key of the logical clock of an operator's last removal or purge before that. */
   private static final String FORGOTTEN = "forgottenClock";
 
   /** The key of the generation of the job that a result or failure was taken for. */
@@ -504,7 +504,7 @@ public final class JobStore {
       json.put(
           FORGOTTEN,
           isForgotten(replicatedStore, id)
-              ? detail(before, WRITTEN, before.clock())
+              ? Math.max(detail(before, WRITTEN, before.clock()), purgeClock(replicatedStore, id))
               : detail(before, FORGOTTEN, 0));
     }
     if (record.startedEpochMillis() != 0 && !isRetired) {

@@ -717,6 +717,23 @@ final class JobStoreTest {
     assertAfterMerge(facts, Verdict.DEAD, first);
   }
 
+  @Test
+  void shouldDropAFailureAtACutOffNodeBetweenTheRemovalOfItsJobAndAPurge() {
+    List<JobStore> facts = threeNodesWithAnExpectedJob();
+    nodes.get(2).isCutOff = true;
+    saveNow(facts.get(0), Verdict.LEFT, List.of());
+    stores.pass(3_000);
+    saveNow(facts.get(2), Verdict.DEAD, run(Step.FAILURE));
+    stores.pass(3_000);
+    nodes.get(0).replicatedStore.declare(new Row.Text(JobStore.PURGE, "backup", "", "{}"));
+    stores.pass(3_000);
+    saveNow(facts.get(0), Verdict.UNKNOWN, List.of());
+    nodes.get(2).isCutOff = false;
+    stores.pass(30_000);
+
+    assertThat(facts).allMatch(it -> it.take("backup", null).verdict() == Verdict.UNKNOWN);
+  }
+
   private List<JobStore> threeNodesWithAnExpectedJob() {
     List<JobStore> facts = threeNodes();
     saveNow(facts.get(0), Verdict.UNKNOWN, List.of());
