@@ -9,6 +9,7 @@ import io.phial.common.Secret;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.SignIn;
 import io.phial.node.auth.TokenIssuer;
+import io.phial.node.database.Disks;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerRequest;
@@ -196,6 +197,26 @@ class SignInTest {
     until("the reader", () -> asPage(again, "GET /v1/clients", ofReader) == 200);
     assertThat(phialWith(admin, again, "revoke", Rights.Credential.idOf(reader))).startsWith("0 ");
     assertThat(asPage(again, "GET /v1/clients", ofReader)).isEqualTo(401);
+  }
+
+  @Test
+  void shouldAnswer503IfNoDiskStoresASignInAtTheProvider() throws Exception {
+    PhialNode node = start(1);
+    var begun = send(node, "GET /sign-in", "accept", "text/html");
+    String location = begun.headers().firstValue("location").orElseThrow();
+    String flow = cookieOf(begun, "phial-flow");
+    String callback = "GET /signed-in?code=c&state=" + parameter(location, "state");
+    assertThat(send(node, callback, "cookie", flow).statusCode()).as("a bad code").isEqualTo(400);
+    challenge = parameter(location, "code_challenge");
+    until("a sign-in", () -> send(node, callback, "cookie", flow).statusCode() == 302);
+
+    Disks.fail(node.database(), true);
+    var refused = send(node, callback, "cookie", flow);
+    Disks.fail(node.database(), false);
+
+    assertThat(refused.body()).contains("disk");
+    assertThat(refused.statusCode()).isEqualTo(503);
+    until("a sign-in", () -> send(node, callback, "cookie", flow).statusCode() == 302);
   }
 
   @Test

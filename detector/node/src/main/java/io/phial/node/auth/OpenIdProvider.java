@@ -8,6 +8,7 @@ import io.phial.node.config.Url;
 import io.phial.node.limits.FairQueue;
 import io.phial.node.outbound.Outbound;
 import io.phial.node.outbound.OutboundHttp;
+import io.phial.node.replication.NotDurableException;
 import io.phial.node.replication.StorageQuota;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -232,6 +233,14 @@ final class OpenIdProvider {
     context.next();
   }
 
+  /** Whether the request was not at fault, so that another try may succeed. */
+  private static boolean isTemporary(@Nullable Throwable cause) {
+    return cause instanceof FairQueue.FullException
+        || cause instanceof StorageQuota.FullException
+        || cause instanceof NotDurableException
+        || (cause instanceof AuthenticationException refusal && refusal.retryAfterMillis() > 0);
+  }
+
   /** A person reads this, so it is text. */
   private void fail(HttpServerRequest request, int status, @Nullable Throwable cause) {
     String why =
@@ -244,7 +253,7 @@ final class OpenIdProvider {
                 : Outbound.describe(cause);
     request
         .response()
-        .setStatusCode(cause instanceof FairQueue.FullException ? 503 : status)
+        .setStatusCode(isTemporary(cause) ? 503 : status)
         .putHeader("content-type", "text/plain; charset=utf-8")
         .putHeader("x-content-type-options", "nosniff")
         .end(
