@@ -105,7 +105,7 @@ public record Alert(
     NODE_LOST,
     /** An operator has given up on it, or has removed the expectation. */
     FORGOTTEN,
-    /** None of its clients has been registered for seven days. */
+    /** All its clients have been past their retention for seven days. */
     GIVEN_UP,
     /** It had closed before, but a node that was cut off has told a receiver that it is open. */
     OUTDATED

@@ -77,6 +77,7 @@ final class AlertEntry {
   boolean isExplained;
   boolean isMilder;
   int unnamed;
+  int expired;
   Impact impact = Impact.WARNING;
   Impact impactBefore = Impact.WARNING;
 
@@ -167,6 +168,13 @@ final class AlertEntry {
   /** Returns whether it has been below its minimum for long enough to be critical. */
   boolean hasWaited(long nowMillis) {
     return !isWarning && (!isPending() || dueAtMillis <= nowMillis);
+  }
+
+  /**
+   * Returns whether it also stands for the DEAD clients under its subject that it does not name.
+   */
+  boolean keepsItsClientsListed() {
+    return kind == Kind.MANY && !isRetired;
   }
 
   boolean isProblem() {

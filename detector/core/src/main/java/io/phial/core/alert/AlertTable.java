@@ -56,7 +56,7 @@ public final class AlertTable {
    */
   private static final long JOIN_MILLIS_MAX = 60_000;
 
-  /** An alert ends if none of its clients has been registered for this long. */
+  /** An alert ends if all its clients have been past their retention for this long. */
   public static final long UNLISTED_MILLIS_MAX = 7 * Nanos.DAY / Nanos.MILLI;
 
   static final long CLOSED_MILLIS_MAX = Nanos.DAY / Nanos.MILLI;
@@ -237,13 +237,16 @@ public final class AlertTable {
    * @param watched the clients whose health it needs
    * @param toExplain those of them whose explanation it needs
    * @param groups the groups whose failing members it needs
+   * @param grouped the subjects of the grouped alerts, whose DEAD clients must stay listed
    */
-  public record ScanRequest(Set<String> watched, Set<String> toExplain, Set<String> groups) {
+  public record ScanRequest(
+      Set<String> watched, Set<String> toExplain, Set<String> groups, Set<String> grouped) {
     /** Rejects missing values, since it may come from another node. */
     public ScanRequest {
       Objects.requireNonNull(watched, "watched");
       Objects.requireNonNull(toExplain, "toExplain");
       Objects.requireNonNull(groups, "groups");
+      Objects.requireNonNull(grouped, "grouped");
     }
   }
 
@@ -400,7 +403,11 @@ public final class AlertTable {
     return new ScanRequest(
         watched,
         toExplain,
-        new HashSet<>(FairShares.keep(groups, AlertGrouping::shareOf, NAMING_GROUPS_MAX)));
+        new HashSet<>(FairShares.keep(groups, AlertGrouping::shareOf, NAMING_GROUPS_MAX)),
+        entries.values().stream()
+            .filter(AlertEntry::keepsItsClientsListed)
+            .map(entry -> entry.subject)
+            .collect(Collectors.toSet()));
   }
 
   /**
@@ -716,6 +723,10 @@ public final class AlertTable {
     entry.isFound = false;
     entry.isFailing = false;
     entry.unnamed = 0;
+    entry.expired =
+        entry.keepsItsClientsListed()
+            ? present.clients.expired().getOrDefault(entry.subject, 0)
+            : 0;
     entry.impactBefore = entry.impact;
     entry.impact = Impact.WARNING;
     boolean areAllMembers = true;
@@ -890,7 +901,7 @@ public final class AlertTable {
 
   private static void describe(AlertEntry entry, ScanResult scanResult, long nowMillis) {
     entry.beganAtMillis = orNow(entry.beganAtMillis, nowMillis);
-    if (entry.clients.isEmpty() && entry.unnamed == 0) {
+    if (entry.clients.isEmpty() && entry.unnamed + entry.expired == 0) {
       if (entry.why.reason().equals(UNEXPLAINED)) {
         entry.why = new Explanation("was DEAD for a moment");
       }
@@ -902,7 +913,7 @@ public final class AlertTable {
       entry.beganAtMillis =
           Math.min(entry.beganAtMillis, Math.max(1, nowMillis - why.overdueMillis()));
     }
-    entry.count = entry.clients.size() + entry.unnamed;
+    entry.count = entry.clients.size() + entry.unnamed + entry.expired;
     if (entry.kind == Kind.MANY) {
       entry.examples = entry.clients.stream().limit(EXAMPLES_MAX).toList();
       String example = why == null ? "" : "; " + first + ": " + why.reason();
@@ -942,6 +953,7 @@ public final class AlertTable {
     boolean isFound = entry.isFound || entry.unnamed > 0;
     boolean isMissed =
         !entry.clients.isEmpty()
+            || entry.expired > 0
             || (entry.key.startsWith(Alert.NODE) && !present.wellNodes.contains(entry.subject));
     entry.unlistedAtMillis =
         since(entry.unlistedAtMillis, !isFound && isMissed, present, nowMillis);

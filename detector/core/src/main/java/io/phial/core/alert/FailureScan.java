@@ -11,6 +11,7 @@ import io.phial.core.health.Health;
 import io.phial.core.health.HealthEvaluator;
 import io.phial.core.record.Evidence;
 import io.phial.core.record.LastVerdict;
+import io.phial.core.shard.AlertCover;
 import io.phial.core.shard.ClientSnapshot;
 import io.phial.core.shard.Shard;
 import io.phial.protocol.ClientIds;
@@ -22,11 +23,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the failing clients of one shard for the alerts. It looks up the watched clients for each
  * answer. To find others, it scans the rows in short turns, while any client is DEAD or may hold up
  * a group's alert, and for at most a tenth of the time. Shard thread only.
+ *
+ * <p>It also tells the shard which DEAD clients to list beyond their retention. Such an
+ * <i>expired</i> client still counts for its alert. It opens no other, so an alert that has been
+ * given up or forgotten stays closed.
  */
 public final class FailureScan {
   private static final int ROWS_PER_CHUNK = 2_048;
@@ -61,6 +68,7 @@ public final class FailureScan {
     final FailureCounts failureCounts = new FailureCounts(countsSize);
     final Map<String, Members> members = new HashMap<>();
     final Map<String, Integer> doubted = new HashMap<>();
+    final Map<String, Integer> expired = new HashMap<>();
     final long startNanos;
     int bound;
     int rowsRead;
@@ -77,6 +85,8 @@ public final class FailureScan {
   private final Deque<EarlierDoubts> earlierDoubts = new ArrayDeque<>();
   private Set<String> watched = Set.of();
   private Set<String> alertedGroups = Set.of();
+  private @Nullable Set<String> grouped;
+  private Map<String, Integer> expired = Map.of();
   private Pass pass;
   private List<FailureCounts.Count> scanned = List.of();
   private Map<String, Members> scannedMembers = Map.of();
@@ -93,6 +103,47 @@ public final class FailureScan {
     this.pass = new Pass(0);
   }
 
+  /** Returns the clients that the alerts of the last request stand for. */
+  public AlertCover cover() {
+    return new AlertCover() {
+      @Override
+      public boolean covers(String id) {
+        return watched.contains(id)
+            || groupedAlertOf(id) != null
+            || health.expected().groupsOf(id).stream().anyMatch(FailureScan.this::mayHaveAlert);
+      }
+
+      @Override
+      public boolean isKnown() {
+        return grouped != null;
+      }
+    };
+  }
+
+  /** Returns the subject of the grouped alert that stands for a DEAD client, or null. */
+  private @Nullable String groupedAlertOf(String id) {
+    if (grouped == null
+        || id.startsWith(ClientIds.ANONYMOUS_PREFIX)
+        || health.isOrDiedAsMember(id)) {
+      return null;
+    }
+    return Stream.of(AlertGrouping.groupOf(id), AlertGrouping.shareOf(id), "")
+        .filter(grouped::contains)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** A request names only some groups if many have an alert. */
+  private boolean mayHaveAlert(String group) {
+    return alertedGroups.size() >= AlertTable.NAMING_GROUPS_MAX || alertedGroups.contains(group);
+  }
+
+  /** Returns the row of a client, unless it has expired. */
+  private int rowOf(String id) {
+    int row = shard.rowOf(id);
+    return row != Shard.NONE && shard.isExpired(row) ? Shard.NONE : row;
+  }
+
   /**
    * Returns for how long a node with so many clients reuses its count of the groups' members. The
    * duration of a count is no measure: after one stall, a few clients would not be counted again
@@ -107,10 +158,11 @@ public final class FailureScan {
   public ScanResult find(AlertTable.ScanRequest interest, long nowNanos) {
     watched = interest.watched();
     alertedGroups = interest.groups();
+    grouped = interest.grouped();
     Map<String, Health> states = new HashMap<>();
     Map<String, Explanation> explanations = new HashMap<>();
     for (String id : watched) {
-      int row = shard.rowOf(id);
+      int row = rowOf(id);
       if (row != Shard.NONE) {
         Health state = health.of(row, id, nowNanos);
         states.put(id, state);
@@ -134,7 +186,8 @@ public final class FailureScan {
         explanations,
         members(interest, nowNanos),
         shard.blindness(nowNanos),
-        doubts(nowNanos));
+        doubts(nowNanos),
+        expired);
   }
 
   /** A doubted member that has failed since may still be live in its group's count. */
@@ -171,6 +224,7 @@ public final class FailureScan {
         earlierDoubts.add(new EarlierDoubts(doubted, nowNanos + keepNanos));
       }
       doubted = pass.doubted;
+      expired = pass.expired;
       hasScanned = true;
     }
   }
@@ -193,13 +247,21 @@ public final class FailureScan {
     }
     int doubts =
         alertedGroups.isEmpty() ? 0 : shard.count(Verdict.SUSPECT) + shard.count(Verdict.UNKNOWN);
-    pass.bound = shard.count(Verdict.DEAD) + doubts == 0 ? 0 : Integer.MAX_VALUE;
+    int uncounted = grouped == null || grouped.isEmpty() ? shard.countExpired() : 0;
+    pass.bound = shard.count(Verdict.DEAD) - uncounted + doubts == 0 ? 0 : Integer.MAX_VALUE;
     scanMore(nowNanos);
   }
 
   private void look(int row, long nowNanos) {
     Verdict verdict = shard.verdict(row);
-    if (verdict == Verdict.DEAD) {
+    if (verdict == Verdict.DEAD && shard.isExpired(row)) {
+      pass.rowsRead++;
+      String id = shard.id(row);
+      String subject = watched.contains(id) ? null : groupedAlertOf(id);
+      if (subject != null) {
+        pass.expired.merge(subject, 1, Integer::sum);
+      }
+    } else if (verdict == Verdict.DEAD) {
       pass.rowsRead++;
       count(row, shard.id(row), nowNanos);
     } else if (verdict != Verdict.ALIVE && verdict != Verdict.LEFT && !alertedGroups.isEmpty()) {
@@ -210,9 +272,8 @@ public final class FailureScan {
 
   private void doubt(int row, long nowNanos) {
     String id = shard.id(row);
-    boolean mayHaveMore = alertedGroups.size() >= AlertTable.NAMING_GROUPS_MAX;
     health.expected().groupsOf(id).stream()
-        .filter(group -> mayHaveMore || alertedGroups.contains(group))
+        .filter(this::mayHaveAlert)
         .filter(group -> health.isLiveMember(row, id, nowNanos))
         .forEach(group -> pass.doubted.merge(group, 1, Integer::sum));
   }
@@ -364,7 +425,7 @@ public final class FailureScan {
   }
 
   private boolean isFailing(String id, long nowNanos) {
-    int row = shard.rowOf(id);
+    int row = rowOf(id);
     return row != Shard.NONE && health.of(row, id, nowNanos).isFailing();
   }
 }

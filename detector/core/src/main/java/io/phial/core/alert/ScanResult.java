@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * @param blindness why verdicts are overdue, by cause
  * @param doubted by group that may have an alert, how many live members are SUSPECT or UNKNOWN, or
  *     have failed their last check. A doubt lasts until the group has been counted again
+ * @param expired by the subject of a grouped alert, how many of its clients are DEAD beyond their
+ *     retention, and not watched
  */
 public record ScanResult(
     List<FailureCounts.Count> failing,
@@ -35,7 +37,8 @@ public record ScanResult(
     Map<String, Explanation> explanations,
     Map<String, Members> members,
     List<ProlongedBlindness> blindness,
-    Map<String, Integer> doubted) {
+    Map<String, Integer> doubted,
+    Map<String, Integer> expired) {
 
   /**
    * Why a client is failing.
@@ -173,6 +176,18 @@ public record ScanResult(
     members = Map.copyOf(members);
     blindness = List.copyOf(blindness);
     doubted = Map.copyOf(Objects.requireNonNullElse(doubted, Map.of()));
+    expired = Map.copyOf(expired);
+  }
+
+  /** Creates a result without expired clients. */
+  public ScanResult(
+      List<FailureCounts.Count> failing,
+      Map<String, Health> watched,
+      Map<String, Explanation> explanations,
+      Map<String, Members> members,
+      List<ProlongedBlindness> blindness,
+      Map<String, Integer> doubted) {
+    this(failing, watched, explanations, members, blindness, doubted, Map.of());
   }
 
   /** Returns what the record of a job says about a failed run, whatever has happened since. */
@@ -197,7 +212,9 @@ public record ScanResult(
     Map<String, Explanation> explanations = new HashMap<>();
     Map<String, Members> members = new HashMap<>();
     Map<String, Integer> doubted = new HashMap<>();
+    Map<String, Integer> expired = new HashMap<>();
     for (ScanResult part : parts) {
+      part.expired.forEach((subject, own) -> expired.merge(subject, own, Integer::sum));
       part.doubted.forEach((group, own) -> doubted.merge(group, own, Integer::sum));
       failing.addAll(part.failing);
       part.watched.forEach((id, health) ->
@@ -209,6 +226,12 @@ public record ScanResult(
     List<ProlongedBlindness> blindness =
         parts.stream().flatMap(part -> part.blindness.stream()).toList();
     return new ScanResult(
-        failing, watched, explanations, members, ProlongedBlindness.sum(blindness), doubted);
+        failing,
+        watched,
+        explanations,
+        members,
+        ProlongedBlindness.sum(blindness),
+        doubted,
+        expired);
   }
 }

@@ -58,6 +58,7 @@ final class ClientJudge {
   private final CheckTable checks;
   private final BlindPeriods blind;
   private final Deadlines deadlines;
+  private AlertCover alerts = AlertCover.NONE;
   private final ClientTraces traces;
   private final RareRowFlags rareFlags = new RareRowFlags();
   private final Map<BlindCause, OverdueClients> overdue = new EnumMap<>(BlindCause.class);
@@ -246,6 +247,7 @@ final class ClientJudge {
     }
     if (before) {
       rareFlags.deadByRecord.clear(row);
+      rareFlags.expired.clear(row);
       retired.remove(row);
     }
     if (verdict.isOver()) {
@@ -308,6 +310,23 @@ final class ClientJudge {
 
   void keepRegistered(Set<String> ids) {
     expected = ids;
+    if (!rareFlags.expired.isEmpty()) {
+      ids.stream()
+          .mapToInt(clients::rowOf)
+          .filter(row -> row != ClientTable.NONE)
+          .forEach(rareFlags.expired::clear);
+    }
+  }
+
+  void keepAlerted(AlertCover cover) {
+    alerts = cover;
+  }
+
+  /** Ends the retention of a restored row at once, if that is over and an alert covers the row. */
+  void expireIfAlerted(int row, long deadForNanos) {
+    if (deadForNanos >= options.deadRetentionNanos() && !isExpected(row)) {
+      rareFlags.expired.set(row, alerts.covers(clients.id(row)));
+    }
   }
 
   private boolean isExpected(int row) {
@@ -350,6 +369,7 @@ final class ClientJudge {
       return;
     }
     rareFlags.postponed(row, null);
+    rareFlags.expired.clear(row);
     storage.deadline(row, fromNanos + options.deadRetentionNanos());
     wheel.schedule(row);
   }
@@ -359,6 +379,11 @@ final class ClientJudge {
     Verdict verdict = verdict(row);
     if (verdict.isOver() && !awaitsEndOfRun(row)) {
       boolean stays = isExpected(row) || (verdict == Verdict.DEAD && isJob(row));
+      if (!stays && verdict == Verdict.DEAD) {
+        boolean isAlerted = alerts.covers(clients.id(row));
+        rareFlags.expired.set(row, isAlerted);
+        stays = isAlerted || !alerts.isKnown();
+      }
       if (stays) {
         recheck(row, EXPECTED_NANOS);
       }

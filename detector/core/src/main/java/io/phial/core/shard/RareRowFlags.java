@@ -25,12 +25,15 @@ final class RareRowFlags {
   /** The client is DEAD because its record said so. This shard has not decided that. */
   final BitSet deadByRecord = new BitSet();
 
+  /** The client is DEAD and its retention has ended. It is listed only because of an alert. */
+  final BitSet expired = new BitSet();
+
   /** The clients whose verdicts have waited for too long, by the main cause. */
   private final Map<BlindCause, BitSet> postponed = new EnumMap<>(BlindCause.class);
 
   final BitSet anyPostponed = new BitSet();
   private final BitSet[] all = {
-    suspectAtCeiling, deadAtCeiling, maybePartitioned, savedUnknown, deadByRecord
+    suspectAtCeiling, deadAtCeiling, maybePartitioned, savedUnknown, deadByRecord, expired
   };
 
   RareRowFlags() {

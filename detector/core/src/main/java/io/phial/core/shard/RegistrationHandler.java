@@ -406,6 +406,9 @@ final class RegistrationHandler {
     judge.rareFlags().deadByRecord.set(row, verdict == Verdict.DEAD);
     if (record.expires()) {
       judge.recheck(row, record.retentionLeftNanos(options.deadRetentionNanos(), nowEpochMillis));
+      if (verdict == Verdict.DEAD && last != null) {
+        judge.expireIfAlerted(row, ClientRecord.nanosSince(last.atEpochMillis(), nowEpochMillis));
+      }
     } else if (verdict == Verdict.ALIVE && clients.is(row, RowFlags.UNHEARD)) {
       judge.change(row, Verdict.UNKNOWN, evidence, ClientReasonText.takeover(record.home()));
     }

@@ -201,6 +201,30 @@ public final class Shard {
     judge.keepRegistered(ids);
   }
 
+  /** Keeps DEAD clients registered while an alert stands for them, as far as there is room. */
+  public void keepAlerted(AlertCover cover) {
+    judge.keepAlerted(cover);
+  }
+
+  /** Returns whether a client is DEAD beyond its retention, and only listed because of an alert. */
+  public boolean isExpired(int row) {
+    return judge.rareFlags().expired.get(row);
+  }
+
+  /** Returns how many clients {@link #isExpired}. */
+  public int countExpired() {
+    return judge.rareFlags().expired.cardinality();
+  }
+
+  /** Forgets one client that {@link #isExpired}, to make room. Returns false if there is none. */
+  public boolean dropExpired() {
+    int row = judge.rareFlags().expired.length() - 1;
+    if (row >= 0) {
+      judge.forget(row);
+    }
+    return row >= 0;
+  }
+
   /**
    * Sets the clock of cron expressions, which gives the Unix milliseconds of the present instant.
    */

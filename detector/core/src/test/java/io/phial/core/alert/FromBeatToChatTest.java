@@ -75,6 +75,7 @@ class FromBeatToChatTest {
 
   FromBeatToChatTest() {
     shard.timeOfDay(nanos -> EPOCH_MILLIS + nanos / MILLI);
+    shard.keepAlerted(scan.cover());
   }
 
   private long nowMillis() {
@@ -1045,5 +1046,65 @@ class FromBeatToChatTest {
     pass(100);
 
     assertThat(news()).containsExactly("OPENED blind:PARTITION", "OPENED client:backup");
+  }
+
+  private static final int PAST_RETENTION_SECONDS = 13 * 60;
+
+  private void failAll(String prefix, int count) {
+    String[] ids = IntStream.range(0, count).mapToObj(i -> prefix + i).toArray(String[]::new);
+    start(ids);
+    pass(2);
+    List.of(ids).forEach(id -> fail(id, "crashed"));
+  }
+
+  @Test
+  void shouldListADeadClientForAsLongAsItsAlertIsOpen() {
+    minimums.putAll(Map.of("shop/web", 1, "shop/api", 1));
+    start("shop/web/live");
+    List.of("valve", "shop/web/", "shop/api/").forEach(prefix -> failAll(prefix, 1));
+    pass(PAST_RETENTION_SECONDS);
+
+    assertThat(news()).containsOnly("OPENED client:valve0", "OPENED group:shop/api");
+    assertThat(healthOf("valve0")).isEqualTo(Health.DEAD);
+    assertThat(healthOf("shop/api/0")).isEqualTo(Health.DEAD);
+    assertThat(shard.rowOf("shop/web/0")).as("a member without an alert").isEqualTo(Shard.NONE);
+
+    start("shop/api/1");
+    pass(3 * 60);
+    assertThat(shard.rowOf("shop/api/0")).isEqualTo(Shard.NONE);
+  }
+
+  @Test
+  void shouldListAndCountAllClientsOfAGroupedAlertUntilItIsForgotten() {
+    failAll("fleet/", 1_200);
+    pass(PAST_RETENTION_SECONDS);
+    assertThat(shard.count(Verdict.DEAD)).isEqualTo(1_200);
+    assertThat(table.alerts()).singleElement().extracting(Alert::count).isEqualTo(1_200);
+
+    // The alert names a thousand. It must stay open for the others.
+    table.interest().watched().forEach(this::start);
+    pass(3 * 60);
+    assertThat(table.alerts())
+        .singleElement()
+        .matches(Alert::isOpen)
+        .extracting(Alert::count)
+        .isEqualTo(200);
+
+    table.retire(List.of("many:fleet/"), "fleet/", nowMillis());
+    pass(3 * 60);
+    assertThat(shard.count(Verdict.DEAD)).isZero();
+    assertThat(table.alerts()).isEmpty();
+    assertThat(heard).allMatch(notification -> notification.alert().key().equals("many:fleet/"));
+  }
+
+  @Test
+  void shouldAlertAgainAboutAnExpiredClientThatIsThenExpected() {
+    failAll("valve", 1);
+    pass(PAST_RETENTION_SECONDS);
+    assertThat(shard.countExpired()).isOne();
+    shard.keepRegistered(Set.of("valve0"));
+    pass(2 * 60);
+    assertThat(shard.countExpired()).isZero();
+    assertThat(shard.dropExpired()).isFalse();
   }
 }

@@ -130,8 +130,11 @@ final class ClientQuotas {
       if (shard.rowOf(id) == Shard.NONE) {
         String holder = caller.equals(Caller.BROKER) ? caller.address() : ClientIds.tenant(id);
         int tag = counter(holder) | (returning ? TAKEN_OVER : 0);
-        if (isUsedUp(tag)) {
-          return USED_UP;
+        while (isUsedUp(tag)) {
+          // A client that is only listed for its alert must not keep out a live one.
+          if (!shard.dropExpired()) {
+            return USED_UP;
+          }
         }
         nextTag = tag;
       }

@@ -92,7 +92,9 @@ final class OwnerActions implements Owner.Actions {
   }
 
   FailureScan newScan(Shard shard, HealthEvaluator health) {
-    return new FailureScan(shard, health, shards);
+    var scan = new FailureScan(shard, health, shards);
+    shard.keepAlerted(scan.cover());
+    return scan;
   }
 
   HealthEvaluator newHealth(Shard shard) {
