@@ -8,10 +8,12 @@ import io.phial.node.admin.AdminWriter;
 import io.phial.node.admin.Revocations;
 import io.phial.node.api.AdminApi;
 import io.phial.node.api.BackupApi;
+import io.phial.node.api.FormerClients;
 import io.phial.node.api.HealthApi;
 import io.phial.node.api.HistoryApi;
 import io.phial.node.api.HttpApi;
 import io.phial.node.auth.AccessControl;
+import io.phial.node.auth.AdminToken;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.SignIn;
 import io.phial.node.cluster.ClusterBackend;
@@ -39,12 +41,15 @@ import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One Phial node: its parts, and the order in which they start and stop. Thread-safe; call {@link
  * #start} and {@link #stop} once each.
  */
 public final class PhialNode implements NodeHandle {
+  private static final Logger LOG = LoggerFactory.getLogger(PhialNode.class);
   private static final Duration SETTINGS_POLL = Duration.ofSeconds(2);
 
   /** Clients get this long to hear that they should leave, before the slots move. */
@@ -65,6 +70,7 @@ public final class PhialNode implements NodeHandle {
   private final HttpApi api;
   private final HealthApi health;
   private final AdminApi admin;
+  private final AdminToken adminToken = new AdminToken();
   private volatile @Nullable NodeInfo info;
   private volatile @Nullable SettingsSource settings;
 
@@ -144,7 +150,7 @@ public final class PhialNode implements NodeHandle {
             "",
             action + " (at node " + config.node().id() + ")",
             author));
-    api.admin(admin);
+    api.admin(admin, adminToken);
     api.backups(
         new BackupApi(
             vertx, config.node().id(), replication.replicatedStore, replication.disk::keptSince));
@@ -158,7 +164,8 @@ public final class PhialNode implements NodeHandle {
     api.revocations(new Revocations(replication.replicatedStore, authenticator::revoke));
     api.history(
         new HistoryApi(
-            vertx, replication.replicatedStore, replication.history, wiring.availability()));
+            vertx, replication.replicatedStore, replication.history, wiring.availability()),
+        new FormerClients(replication.history, wiring.queries(), wiring::epochMillis));
   }
 
   @Override
@@ -172,7 +179,8 @@ public final class PhialNode implements NodeHandle {
     return wiring
         .start()
         .compose(started -> view.formatLevel().startAt(wiring.saved().formatLevel()))
-        .compose(readable -> keys)
+        .compose(readable -> saveAdminToken())
+        .compose(saved -> keys)
         .compose(loaded ->
             ClientCertificateAuthorities.of(vertx)
                 .watch(vertx, config.protocols().sockets(), metrics.registry()))
@@ -201,6 +209,18 @@ public final class PhialNode implements NodeHandle {
           wiring.startProbes();
           watchSettings();
         });
+  }
+
+  /** A full disk must not keep a node from judging. */
+  private Future<?> saveAdminToken() {
+    return vertx
+        .executeBlocking(() -> {
+          adminToken.save(config.get(Settings.NODE_DATA_DIR));
+          return null;
+        })
+        .onFailure(cause ->
+            LOG.warn("cannot write the admin token, so nobody can use it: {}", cause.toString()))
+        .otherwiseEmpty();
   }
 
   private void startReplication() {
@@ -286,6 +306,11 @@ public final class PhialNode implements NodeHandle {
   /** Returns the database, for tests that make it fail. */
   Database database() {
     return replication.database;
+  }
+
+  /** Returns the token of this node's user, for tests. */
+  AdminToken adminToken() {
+    return adminToken;
   }
 
   /** Returns the facts and the history, for tests. */

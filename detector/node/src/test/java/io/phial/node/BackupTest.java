@@ -234,7 +234,12 @@ class BackupTest {
     Socket socket = new Socket();
     socket.setReceiveBufferSize(4_096);
     socket.connect(new InetSocketAddress(node.info().http().host(), node.info().http().port()));
-    String request = "GET " + BACKUP + " HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n";
+    String request =
+        "GET "
+            + BACKUP
+            + " HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\nauthorization: "
+            + NodeFixture.asOwnUser(node)
+            + "\r\n\r\n";
     socket.getOutputStream().write(request.getBytes(UTF_8));
     assertThat(new String(socket.getInputStream().readNBytes(12), UTF_8)).endsWith("200");
     return socket;

@@ -65,6 +65,8 @@ class ExpectationsTest {
             .method(method, HttpRequest.BodyPublishers.noBody());
     if (!token.isEmpty()) {
       request.header("authorization", "Bearer " + token);
+    } else if (path.startsWith("/v1/admin/")) {
+      request.header("authorization", NodeFixture.asOwnUser(node));
     }
     return HTTP.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString());
   }

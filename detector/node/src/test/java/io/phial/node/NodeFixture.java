@@ -39,6 +39,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+import org.assertj.core.api.Assertions;
 
 /** Helpers to configure, query and wait for in-process nodes. */
 public final class NodeFixture {
@@ -172,6 +173,11 @@ public final class NodeFixture {
     HttpRequest request =
         HttpRequest.newBuilder(uri).timeout(Duration.ofSeconds(LIMIT_SECONDS)).build();
     return HTTP.send(request, HttpResponse.BodyHandlers.ofString());
+  }
+
+  /** Returns what the node's own user sends as Authorization. */
+  static String asOwnUser(PhialNode node) {
+    return "Bearer " + Assertions.contentOf(node.adminToken().file().toFile()).strip();
   }
 
   /** Opens a stream of lines. */

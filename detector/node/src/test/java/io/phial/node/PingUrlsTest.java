@@ -315,4 +315,28 @@ class PingUrlsTest {
                 .hasMessageContaining(problem)
                 .hasMessageNotContaining("hunter2"));
   }
+
+  @Test
+  void shouldChangeNothingWhenSomebodyLooksAtTheUrl() throws Exception {
+    start(Map.of());
+    String url = declare(WEEKDAYS);
+    String failed = ping("GET", url + "/3", "");
+    assertThat(failed).startsWith("DEAD");
+
+    for (String agent : List.of("Slackbot-LinkExpanding 1.0", "Mozilla/5.0 (X11) Firefox/140.0")) {
+      for (String method : List.of("GET", "HEAD")) {
+        var request =
+            HttpRequest.newBuilder(URI.create("http://" + node.info().http() + url))
+                .header("user-agent", agent)
+                .method(method, HttpRequest.BodyPublishers.noBody());
+        var answer = HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
+        assertThat(answer.statusCode()).isEqualTo(405);
+        assertThat(answer.headers().firstValue("content-type").orElseThrow())
+            .startsWith("text/html");
+        assertThat(answer.body().contains("Nothing was reported")).isEqualTo(method.equals("GET"));
+      }
+    }
+    assertThat(backup()).isEqualTo(failed);
+    assertThat(ping("HEAD", url, "")).startsWith("ALIVE");
+  }
 }

@@ -103,6 +103,9 @@ final class RecoveryFixture {
     URI uri = URI.create("http://" + node.info().http() + path);
     var request =
         HttpRequest.newBuilder(uri).method(method, HttpRequest.BodyPublishers.ofByteArray(body));
+    if (path.startsWith("/v1/admin/")) {
+      request.header("authorization", NodeFixture.asOwnUser(node));
+    }
     return HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
   }
 

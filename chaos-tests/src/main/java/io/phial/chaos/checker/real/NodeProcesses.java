@@ -10,6 +10,7 @@ import io.phial.harness.Fault;
 import io.phial.harness.Member;
 import io.phial.harness.Poll;
 import io.phial.harness.Tool;
+import io.phial.node.auth.AdminToken;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
 import java.io.IOException;
@@ -290,6 +291,17 @@ final class NodeProcesses {
     HttpRequest request =
         builder(node, path).method(method, HttpRequest.BodyPublishers.noBody()).build();
     return http.sendAsync(request, BodyHandlers.ofString());
+  }
+
+  /** Sends a request with the admin token from the node's data directory. */
+  int administer(Member node, String method, String path) throws IOException, InterruptedException {
+    String token = Files.readString(dataOf(node).resolve(AdminToken.FILE_NAME)).strip();
+    HttpRequest request =
+        builder(node, path)
+            .setHeader("authorization", "Bearer " + token)
+            .method(method, HttpRequest.BodyPublishers.noBody())
+            .build();
+    return http.send(request, BodyHandlers.discarding()).statusCode();
   }
 
   int status(Member node, String path) throws IOException, InterruptedException {

@@ -224,7 +224,7 @@ final class Soak implements AutoCloseable {
     }
     // This also drops the services' removals. Nodes keep those for days, which would hide a leak.
     // That storm's clients have outlasted their retention already.
-    call("DELETE", "/v1/admin/prefixes/ID", List.of("storm" + (round - 2) + "/"));
+    nodes.administer(node, "DELETE", "/v1/admin/prefixes/storm" + (round - 2) + "/");
     Thread.sleep(LAST_MESSAGE_MILLIS);
     call("DELETE", "/v1/mutes/ID", ids(nodes.ask(node, "/v1/mutes").path("mutes")));
   }

@@ -6,10 +6,14 @@ import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.health.Health;
+import io.phial.core.placement.Slots;
 import io.phial.core.record.LastVerdict;
+import io.phial.core.replication.Row;
 import io.phial.core.shard.ClientSnapshot;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Cron;
+import io.phial.node.replication.RowJsonParser;
+import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -25,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param health how it is doing, and why; the name of a {@link Health}
  * @param failing whether that health is worth an alert
  * @param phi suspicion, three decimals
- * @param transport the transport of its beats
+ * @param transport the transport of its beats; null for a former client
  * @param intervalMs agreed or learned time between beats
  * @param graceMs how late a job or a service with a fixed timeout may be; otherwise null
  * @param silenceMs time since the last beat
@@ -56,6 +60,7 @@ import org.jspecify.annotations.Nullable;
  * @param evidence what that verdict rests on, the name of an {@code Evidence}; null like {@code
  *     since}
  * @param nextRunAt the Unix time of a job's next run; null without a schedule
+ * @param former true if only the history still knows it; otherwise null
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record ClientJson(
@@ -65,7 +70,7 @@ public record ClientJson(
     String health,
     boolean failing,
     double phi,
-    String transport,
+    @Nullable String transport,
     long intervalMs,
     @Nullable Long graceMs,
     long silenceMs,
@@ -92,7 +97,8 @@ public record ClientJson(
     @Nullable List<String> duplicateAddresses,
     @Nullable Long since,
     @Nullable String evidence,
-    @Nullable Long nextRunAt) {
+    @Nullable Long nextRunAt,
+    @Nullable Boolean former) {
   /** A full page of longer logs would not fit into a message between nodes. */
   private static final int LISTED_LOG_CHARS_MAX = 256;
 
@@ -163,7 +169,51 @@ public record ClientJson(
         null,
         last.map(LastVerdict::atEpochMillis).orElse(null),
         last.map(verdict -> verdict.evidence().name()).orElse(null),
-        nextRunMillis(client, System.currentTimeMillis()));
+        nextRunMillis(client, System.currentTimeMillis()),
+        null);
+  }
+
+  /** Creates a former client from its last verdict. The history has nothing about its beats. */
+  static ClientJson former(Row last, long nowMillis) {
+    JsonObject details =
+        Objects.requireNonNullElseGet(RowJsonParser.read(last, all -> all), JsonObject::new);
+    long silentSinceMillis = details.getLong("since", last.atMillis());
+    return new ClientJson(
+        last.text().subject(),
+        "service",
+        Verdict.DEAD.name(),
+        Health.DEAD.name(),
+        Health.DEAD.isFailing(),
+        details.getDouble("phi", 0.0),
+        null,
+        0,
+        null,
+        Math.max(0, nowMillis - silentSinceMillis),
+        0,
+        0,
+        last.node(),
+        Slots.slotOf(last.text().subject()),
+        null,
+        null,
+        null,
+        null,
+        details.getString("reason", ""),
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        last.atMillis(),
+        details.getString("evidence"),
+        null,
+        true);
   }
 
   /** At an interval, a run that is overdue stays the next one. */
@@ -224,7 +274,8 @@ public record ClientJson(
         newDuplicateAddresses,
         since,
         evidence,
-        nextRunAt);
+        nextRunAt,
+        former);
   }
 
   /** Returns a copy with these last verdicts. */
@@ -270,6 +321,7 @@ public record ClientJson(
         duplicateAddresses,
         since,
         evidence,
-        nextRunAt);
+        nextRunAt,
+        former);
   }
 }

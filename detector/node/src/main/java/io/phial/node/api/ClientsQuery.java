@@ -72,6 +72,11 @@ public record ClientsQuery(
         .replaceAll(letter -> letter.group().toLowerCase(Locale.ROOT));
   }
 
+  /** Returns a copy that only counts the clients with this verdict. */
+  ClientsQuery counting(Verdict wanted) {
+    return new ClientsQuery(wanted, 0, "", local, prefix, readable, search);
+  }
+
   /** Returns a copy restricted to the queried node's own clients. */
   public ClientsQuery asLocal() {
     return new ClientsQuery(verdict, limit, after, true, prefix, readable, search);

@@ -5,6 +5,7 @@ import io.phial.core.kubernetes.EjectionLimiter;
 import io.phial.node.admin.Mutes;
 import io.phial.node.admin.PrefixPurge;
 import io.phial.node.admin.Revocations;
+import io.phial.node.auth.AdminToken;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
@@ -73,6 +74,7 @@ public final class HttpApi {
   private Function<Rights, Future<ExpectationsResponse>> expected =
       rights -> Future.succeededFuture(new ExpectationsResponse(false, List.of()));
   private Function<ClientJson, Future<ClientJson>> withPast = Future::succeededFuture;
+  private @Nullable FormerClients former;
   private @Nullable SignIn signIn;
   private final List<WebUiHandler> pages;
   private volatile int tlsPort;
@@ -150,7 +152,8 @@ public final class HttpApi {
   }
 
   /** Serves the endpoints for administrators too. Call before starting. */
-  public void admin(AdminApi admin) {
+  public void admin(AdminApi admin, AdminToken token) {
+    routes.accept(token);
     admin.addTo(routes, answers);
   }
 
@@ -256,7 +259,8 @@ public final class HttpApi {
   }
 
   /** Answers questions about the past too. Call before starting. */
-  public void history(HistoryApi past) {
+  public void history(HistoryApi past, FormerClients formerClients) {
+    former = formerClients;
     routes.add(
         "listHistory",
         (request, parameters, rights) ->
@@ -352,7 +356,13 @@ public final class HttpApi {
                 parameters.getOrDefault("prefix", ""))
             .withSearch(parameters.getOrDefault("search", ""))
             .within(rights);
-    json(lists, request, rights, () -> queries.clients(query).compose(this::clientsJson));
+    json(
+        lists,
+        request,
+        rights,
+        () ->
+            (former == null ? queries.clients(query) : former.list(query))
+                .compose(this::clientsJson));
   }
 
   private void groups(HttpServerRequest request, Map<String, String> parameters, Rights rights) {
@@ -387,11 +397,16 @@ public final class HttpApi {
 
   private void client(HttpServerRequest request, Map<String, String> parameters) {
     String id = Objects.requireNonNull(parameters.get("id"));
+    boolean isLocal = Boolean.parseBoolean(parameters.get("local"));
     ofClient(
         request,
         id,
         queries
-            .client(id, Boolean.parseBoolean(parameters.get("local")))
+            .client(id, isLocal)
+            .compose(found ->
+                found.isEmpty() && !isLocal && former != null
+                    ? former.find(id)
+                    : Future.succeededFuture(found))
             .compose(found ->
                 found.isEmpty()
                     ? Future.succeededFuture(found)

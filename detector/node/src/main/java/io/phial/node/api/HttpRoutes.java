@@ -4,6 +4,7 @@ import io.netty.channel.Channel;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
 import io.phial.node.api.OpenApiDocument.Operation;
+import io.phial.node.auth.AdminToken;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
@@ -156,6 +157,16 @@ final class HttpRoutes {
                 request,
                 scrape.get(),
                 text -> answers.send(request, 200, Metrics.CONTENT_TYPE, text)));
+  }
+
+  /** Gives the node's own user all rights. */
+  void accept(AdminToken token) {
+    guard.accept(token);
+  }
+
+  /** See {@link RequestGuard#demandAdminToken}. */
+  void demandAdminToken(HttpServerRequest request) {
+    guard.demandAdminToken(request);
   }
 
   /** Serves {@code /sign-in}, and accepts its cookies. */
@@ -367,6 +378,15 @@ final class HttpRoutes {
     // Skip any request body.
     ConnectionCloser.afterAnswer(request);
     answers.error(request, 405, "method must be one of " + allowed + ", was " + request.method());
+  }
+
+  /** Refuses a request's method with a page for people. */
+  void pageInstead(HttpServerRequest request, String allowed, String html) {
+    request
+        .response()
+        .putHeader("allow", allowed)
+        .putHeader("content-security-policy", "default-src 'none'");
+    answers.send(request, 405, "text/html; charset=utf-8", Buffer.buffer(html));
   }
 
   private void malformed(HttpServerRequest request, HttpServerOptions limits) {

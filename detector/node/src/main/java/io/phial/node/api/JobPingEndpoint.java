@@ -70,7 +70,11 @@ record JobPingEndpoint(
 
   private void answer(HttpServerRequest request, String[] parts, boolean isSure) {
     ClientSpec job = table.jobOf(parts[0]);
-    if (job != null && RequestGuard.isRead(request) && table.isPostOnly(job.id())) {
+    boolean isRead = RequestGuard.isRead(request);
+    if (job != null && isRead && PingViewers.isViewer(request::getHeader)) {
+      // Not 200, so that a job that is taken for a viewer does not believe that it was heard.
+      routes.pageInstead(request, "POST", PingViewers.PAGE);
+    } else if (job != null && isRead && table.isPostOnly(job.id())) {
       routes.notAllowed(request, List.of("POST"));
     } else if (job != null) {
       // Only now may the connection send a long log. More jobs give a tenant no higher rate.

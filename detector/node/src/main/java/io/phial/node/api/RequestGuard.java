@@ -1,5 +1,8 @@
 package io.phial.node.api;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.phial.node.auth.AdminToken;
 import io.phial.node.auth.AuthenticationException;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
@@ -13,6 +16,9 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.net.SocketAddress;
+import java.net.URLEncoder;
+import java.nio.file.Path;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -29,6 +35,7 @@ final class RequestGuard {
   private final HttpResponses answers;
   private final RateLimitedLog log = new RateLimitedLog(LOG);
   private @Nullable SignIn signIn;
+  private @Nullable AdminToken adminToken;
 
   RequestGuard(Vertx vertx, Authenticator authenticator, HttpResponses answers) {
     this.vertx = vertx;
@@ -41,16 +48,18 @@ final class RequestGuard {
     signIn = cookies;
   }
 
+  /** Accepts the token of the node's own user too. */
+  void accept(AdminToken token) {
+    adminToken = token;
+  }
+
   /** Passes the caller's rights on if they include the required one, and otherwise answers. */
   void admit(HttpServerRequest request, RequiredRight required, Consumer<Rights> admitted) {
     if (required == RequiredRight.PUBLIC) {
       admitted.accept(Rights.NONE);
       return;
     }
-    Future<Rights> found =
-        signIn != null && signIn.isUsedBy(request)
-            ? signIn.authenticate(request)
-            : authenticator.authenticate(request);
+    Future<Rights> found = authenticate(request);
     if (found.isComplete()) {
       decide(request, required, found, admitted);
       return;
@@ -70,6 +79,19 @@ final class RequestGuard {
     });
   }
 
+  private Future<Rights> authenticate(HttpServerRequest request) {
+    String bearer = Authenticator.bearer(request.getHeader("authorization"));
+    if (bearer != null && adminToken != null) {
+      SocketAddress own = request.connection().localAddress();
+      if (adminToken.accepts(bearer, own.hostAddress(), own.port())) {
+        return Future.succeededFuture(Rights.OWN_USER);
+      }
+    }
+    return signIn != null && signIn.isUsedBy(request)
+        ? signIn.authenticate(request)
+        : authenticator.authenticate(request);
+  }
+
   private void decide(
       HttpServerRequest request,
       RequiredRight required,
@@ -82,22 +104,45 @@ final class RequestGuard {
     Rights rights = found.result();
     String missing = required.missingFrom(rights);
     if (missing != null && rights.equals(Rights.NONE)) {
-      request.response().putHeader("www-authenticate", CHALLENGE);
-      refuse(request, 401, "send a token with " + missing + " as Authorization: Bearer");
+      challenge(request, "send a token with " + missing + " as Authorization: Bearer");
+    } else if (missing != null && authenticator.isOpen()) {
+      demandAdminToken(request);
     } else if (missing != null) {
       refuse(request, rights, 403, "this request needs " + missing);
     } else if (required == RequiredRight.ADMIN && request.getHeader("origin") != null) {
       refuse(request, 403, "web pages cannot administer a node");
-    } else if (required == RequiredRight.ADMIN
-        && authenticator.isOpen()
-        && !OriginPolicy.isLocal(host(request), request::getHeader)) {
-      refuse(request, 403, "an open node can only be administered on loopback, without a proxy");
     } else {
       admitted.accept(rights);
       // A beat speaks only for the id that it already has.
       if (required != RequiredRight.BEAT && !authenticator.isOpen()) {
         endWithRights(request, rights);
       }
+    }
+  }
+
+  /** Refuses a caller of an open node that wants to administer it. */
+  void demandAdminToken(HttpServerRequest request) {
+    challenge(
+        request,
+        "only the node's own user may do this; run 'phial' as that user on the node's machine,"
+            + " or send the token in the file admin-token of node.data-dir");
+  }
+
+  /** Answers 401. If the command line on this machine asks, it learns where the admin token is. */
+  private void challenge(HttpServerRequest request, String reason) {
+    request.response().putHeader("www-authenticate", CHALLENGE);
+    Path file = adminToken == null ? null : adminToken.file();
+    String own = request.connection().localAddress().hostAddress();
+    if (file != null
+        && request.headers().contains(AdminToken.FILE_HEADER)
+        && OriginPolicy.isLocal(host(request), own, request::getHeader)) {
+      request
+          .response()
+          .putHeader(AdminToken.FILE_HEADER, URLEncoder.encode(file.toString(), UTF_8));
+      // This is the first half of a usual command, so it is not worth a warning.
+      send(request, 401, reason);
+    } else {
+      refuse(request, 401, reason);
     }
   }
 
@@ -150,6 +195,10 @@ final class RequestGuard {
   /** Refuses a caller whose credentials are valid. */
   void refuse(HttpServerRequest request, Rights rights, int status, String reason) {
     logRefusal(request, rights, reason);
+    send(request, status, reason);
+  }
+
+  private void send(HttpServerRequest request, int status, String reason) {
     if (!isRead(request)) {
       // Skip the body.
       ConnectionCloser.afterAnswer(request);

@@ -17,7 +17,7 @@ public interface Authenticator {
   /** The most bytes of HTTP headers or of an MQTT CONNECT, which must have room for a token. */
   int HEADER_BYTES_MAX = TOKEN_CHARS_MAX + 4_096;
 
-  /** Gives every caller all rights, and ignores tokens. */
+  /** Gives every caller the rights for all ids, and ignores tokens. */
   Authenticator OPEN = (token, tls, host) -> Future.succeededFuture(Rights.ALL);
 
   /**

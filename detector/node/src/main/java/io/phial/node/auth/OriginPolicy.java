@@ -57,11 +57,10 @@ public final class OriginPolicy {
     return address == null ? host.equals("localhost") : address.isLoopbackAddress();
   }
 
-  /** True if a request comes from loopback, with no sign of a proxy or of DNS rebinding. */
-  public static boolean isLocal(String peer, Function<String, @Nullable String> headers) {
-    String host = headers.apply("host");
-    return isLoopback(peer)
-        && (host == null || isLoopback(hostOf(host)))
+  /** True if a request comes from this machine, with no sign of a proxy. Hosts are numeric. */
+  public static boolean isLocal(
+      String peer, String own, Function<String, @Nullable String> headers) {
+    return (isLoopback(peer) || peer.equals(own))
         && PROXY_HEADERS.stream().allMatch(name -> headers.apply(name) == null);
   }
 

@@ -62,9 +62,14 @@ public record Rights(
     }
   }
 
-  /** The rights of every caller of an open node. */
+  /** The rights for all ids, which every caller of an open node has. They do not administer it. */
   public static final Rights ALL =
-      new Rights("", List.of("*"), List.of("*"), List.of("*"), true, Long.MAX_VALUE)
+      new Rights("", List.of("*"), List.of("*"), List.of("*"), false, Long.MAX_VALUE)
+          .withProbe(true);
+
+  /** The rights of the node's own user, who has its {@link AdminToken}. */
+  public static final Rights OWN_USER =
+      new Rights("admin-token", ALL.beat, ALL.read, ALL.expect, true, Long.MAX_VALUE)
           .withProbe(true);
 
   /** The rights of a caller without credentials. */

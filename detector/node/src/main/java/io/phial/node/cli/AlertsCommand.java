@@ -31,7 +31,8 @@ final class AlertsCommand extends QueryCommand {
       return test();
     }
     JsonFields answer = api.call("GET", "/v1/alerts");
-    output.print(answer, terminal -> table(answer, terminal) + runbooks(answer));
+    output.print(
+        answer, terminal -> table(answer, terminal) + memberLists(answer) + runbooks(answer));
     return Main.OK;
   }
 
@@ -63,6 +64,18 @@ final class AlertsCommand extends QueryCommand {
   private static String members(JsonFields alert) {
     return alert.objects("members").stream()
         .map(member -> "; " + member.text("id") + ": " + member.text("reason"))
+        .collect(Collectors.joining());
+  }
+
+  /** A grouped alert names only a few clients, so this gives the command that lists all. */
+  private static String memberLists(JsonFields answer) {
+    return answer.objects("alerts").stream()
+        .filter(alert -> alert.text("kind").equals("MANY"))
+        .map(alert -> alert.text("subject") + "*")
+        .map(ids ->
+            "All clients of %s: phial clients '%s' --verdict DEAD"
+                .formatted(ids, ids.replace("'", "'\\''")))
+        .map(line -> Terminal.escape(line) + "\n")
         .collect(Collectors.joining());
   }
 

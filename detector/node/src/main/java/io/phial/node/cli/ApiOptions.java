@@ -6,14 +6,22 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import io.phial.client.access.AccessErrorText;
 import io.phial.client.access.Credentials;
 import io.phial.common.AddressCharacterException;
+import io.phial.node.auth.AdminToken;
 import io.phial.node.config.Url;
 import io.phial.node.ingress.HttpProblem;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
 import java.net.URI;
+import java.net.URL;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLException;
@@ -41,6 +49,9 @@ final class ApiOptions {
   private String api = "";
 
   private int current;
+
+  /** By node, what the next request to it sends instead of a token. */
+  private final Map<String, String> adminProofs = new HashMap<>();
 
   @Spec(Spec.Target.MIXEE)
   private CommandSpec spec;
@@ -111,8 +122,45 @@ final class ApiOptions {
     return send(connect("GET", path, "text/event-stream", TIMEOUT, lastEventId, null));
   }
 
-  /** Tries the next node if one does not answer. A change is sent only once. */
+  /** Sends a request. If the node refuses it, but this user has its admin token, sends it again. */
   private HttpURLConnection connect(
+      String method,
+      String path,
+      String accept,
+      Duration timeout,
+      @Nullable String lastEventId,
+      byte @Nullable [] text)
+      throws IOException {
+    HttpURLConnection request = connectToAny(method, path, accept, timeout, lastEventId, text);
+    String proof = status(request) == 401 ? adminProof(request) : null;
+    if (proof == null) {
+      return request;
+    }
+    adminProofs.put(api, proof);
+    return connectToAny(method, path, accept, timeout, lastEventId, text);
+  }
+
+  /** Returns what proves that this user runs the node that has refused a request, or null. */
+  private static @Nullable String adminProof(HttpURLConnection refused) {
+    String file = refused.getHeaderField(AdminToken.FILE_HEADER);
+    URL url = refused.getURL();
+    try {
+      InetAddress node = InetAddress.getByName(url.getHost());
+      // Another machine has no say in which file is opened here.
+      return file != null
+              && (node.isLoopbackAddress() || NetworkInterface.getByInetAddress(node) != null)
+          ? AdminToken.readProof(
+              Path.of(URLDecoder.decode(file, StandardCharsets.UTF_8)),
+              node.getHostAddress(),
+              url.getPort() < 0 ? url.getDefaultPort() : url.getPort())
+          : null;
+    } catch (IOException | IllegalArgumentException e) {
+      return null; // The node's refusal says what to do.
+    }
+  }
+
+  /** Tries the next node if one does not answer. A change is sent only once. */
+  private HttpURLConnection connectToAny(
       String method,
       String path,
       String accept,
@@ -168,6 +216,12 @@ final class ApiOptions {
     request.setInstanceFollowRedirects(false);
     request.setRequestProperty("accept", accept);
     authorize(request, access.credentials(spec.commandLine()));
+    request.setRequestProperty(AdminToken.FILE_HEADER, "?");
+    // It is used once, because the node makes a new token when it starts again.
+    String proof = adminProofs.remove(api);
+    if (proof != null) {
+      request.setRequestProperty("authorization", "Bearer " + proof);
+    }
     return request;
   }
 
@@ -202,13 +256,16 @@ final class ApiOptions {
         nodes.source() + " must be a URL such as http://127.0.0.1:8080, was " + api + hint);
   }
 
-  private InputStream send(HttpURLConnection request) throws IOException {
-    int status;
+  private int status(HttpURLConnection request) throws IOException {
     try {
-      status = request.getResponseCode();
+      return request.getResponseCode();
     } catch (IOException e) {
       throw unreached(e);
     }
+  }
+
+  private InputStream send(HttpURLConnection request) throws IOException {
+    int status = status(request);
     if (status < 0) {
       throw new IOException(api + " does not speak HTTP" + ADVICE);
     }
@@ -217,7 +274,9 @@ final class ApiOptions {
     }
     String problem = AccessErrorText.describe(request);
     if (status == 401 || status == 403) {
-      throw new IOException(api + ": " + AccessErrorText.withAdvice(problem));
+      // An open node takes no token from 'phial token', and has said what it wants.
+      boolean isOpen = problem.contains(AdminToken.FILE_NAME);
+      throw new IOException(api + ": " + (isOpen ? problem : AccessErrorText.withAdvice(problem)));
     }
     // The node names its parameter, but the user typed an option.
     String option = "--" + problem.replaceFirst("^interval ", "every ");

@@ -15,6 +15,7 @@ import picocli.CommandLine.Parameters;
 @Command(name = "clients", description = "List the cluster's clients, or show the details of one.")
 final class ClientsCommand extends QueryCommand {
   private static final int LIMIT_MAX = 1_000_000;
+  private static final List<String> UNKNOWN_OF_FORMER = List.of("intervalMs", "beats", "lossRate");
 
   @Parameters(
       arity = "0..1",
@@ -28,6 +29,13 @@ final class ClientsCommand extends QueryCommand {
       paramLabel = "PREFIX",
       description = "List only this group, such as shop/web.")
   private String prefix = "";
+
+  @Option(
+      names = "--search",
+      paramLabel = "TEXT",
+      description =
+          "List only ids that contain this text. This also finds DEAD clients that only the history still knows.")
+  private String search = "";
 
   @Option(
       names = "--verdict",
@@ -49,7 +57,8 @@ final class ClientsCommand extends QueryCommand {
     require(
         limit >= 1 && limit <= LIMIT_MAX, "--limit must be 1 to " + LIMIT_MAX + ", was " + limit);
     require(id.isEmpty() || prefix.isEmpty(), "give either ID or --prefix, not both");
-    JsonFields answer = id.matches("|.*[/*]") || verdict != null ? list() : clientOrGroup();
+    boolean isFiltered = verdict != null || !search.isEmpty();
+    JsonFields answer = id.matches("|.*[/*]") || isFiltered ? list() : clientOrGroup();
     boolean isList = answer.has("clients");
     output.print(answer, terminal -> isList ? table(answer, terminal) : details(answer, terminal));
     return Main.OK;
@@ -57,7 +66,10 @@ final class ClientsCommand extends QueryCommand {
 
   private JsonFields clientOrGroup() throws IOException {
     try {
-      return api.client(id);
+      JsonFields client = api.client(id);
+      // The name may have passed to a group since.
+      JsonFields group = client.is("former") ? list() : JsonFields.empty();
+      return group.list("clients").isEmpty() ? client : group;
     } catch (ApiOptions.NotFoundException e) {
       JsonFields group = list();
       if (group.list("clients").isEmpty()) {
@@ -89,6 +101,7 @@ final class ClientsCommand extends QueryCommand {
             + "&local="
             + isLocal
             + ApiOptions.parameter("prefix", id + prefix)
+            + ApiOptions.parameter("search", search)
             + ApiOptions.parameter("after", after)
             + ApiOptions.parameter("verdict", verdict);
     return api.list(path, "clients");
@@ -111,6 +124,7 @@ final class ClientsCommand extends QueryCommand {
             .optional("BEATS", "VIA", "INTERVAL", "PHI", "HOME", "ZONE", "SILENCE", "MACHINE")
             .omitIfEmpty("MACHINE", "ZONE");
     for (JsonFields client : answer.objects("clients")) {
+      boolean isFormer = client.is("former");
       table.row(
           client.text("id"),
           client.text("verdict"),
@@ -118,9 +132,9 @@ final class ClientsCommand extends QueryCommand {
               ? ""
               : client.phi(),
           protocol(client),
-          client.duration("intervalMs"),
+          isFormer ? "" : client.duration("intervalMs"),
           client.duration("silenceMs"),
-          client.text("beats"),
+          isFormer ? "" : client.text("beats"),
           client.text("home"),
           client.text("machine"),
           client.text("zone"),
@@ -145,7 +159,9 @@ final class ClientsCommand extends QueryCommand {
     TextTable table = new TextTable("WHAT", "VALUE");
     for (Object key : client.values().keySet()) {
       String name = key.toString();
-      if (name.endsWith("Ms")) {
+      if (client.is("former") && UNKNOWN_OF_FORMER.contains(name)) {
+        continue;
+      } else if (name.endsWith("Ms")) {
         table.row(name.substring(0, name.length() - 2), client.duration(name));
       } else if (!name.equals("history")) {
         table.row(name, client.text(name));

@@ -19,6 +19,11 @@ final class Explanation {
                 : ""));
     if (subject.kind() == ClientOrNode.Kind.node) {
       addNode(paragraphs, subject.row(), subject.cluster());
+    } else if (subject.row().is("former")) {
+      paragraphs.put(
+          "next",
+          "It has been DEAD since %s, and is no longer listed. It becomes ALIVE if it returns."
+              .formatted(subject.row().time("since")));
     } else if (subject.row().text("protocol").equals("probe")) {
       addProbe(paragraphs, subject.row());
     } else {
@@ -105,7 +110,10 @@ final class Explanation {
     String verdict = client.text("verdict");
     if (verdict.equals("DEAD") && isJob(client)) {
       return "It becomes ALIVE when a run succeeds. It stays listed until then, or until `phial forget`.";
-    } else if (verdict.equals("DEAD") || verdict.equals("LEFT")) {
+    } else if (verdict.equals("DEAD")) {
+      return "It becomes ALIVE if it returns. It stays listed while it is expected or has an"
+          + " alert, and at least for clients.dead-retention.";
+    } else if (verdict.equals("LEFT")) {
       return "It becomes ALIVE if it returns. Otherwise Phial forgets it after"
           + " clients.dead-retention, unless it is expected.";
     } else if (!client.has("deadInMs")) {

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumSet;
 import java.util.List;
@@ -61,6 +62,25 @@ public final class PrivateFiles {
     restrict(file);
     var options = EnumSet.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE, how);
     return FileChannel.open(file, options, mode(file, "rw-------"));
+  }
+
+  /** Writes a new file. One that is already there could belong to somebody else, so it goes. */
+  public static void create(Path file, String text) throws IOException {
+    Files.deleteIfExists(file);
+    Files.writeString(Files.createFile(file, mode(file, "rw-------")), text);
+  }
+
+  /**
+   * Makes the file private that a shell has just created for this process's output, if every user
+   * could read it. Call it before printing a secret.
+   */
+  public static void restrictStandardOutput() throws IOException {
+    Path out = Path.of("/dev/stdout");
+    if (Files.isRegularFile(out)
+        && Files.size(out) == 0
+        && Files.getPosixFilePermissions(out).contains(PosixFilePermission.OTHERS_READ)) {
+      restrict(out);
+    }
   }
 
   private static void restrict(Path file) throws IOException {

@@ -117,6 +117,15 @@ public final class HistoryTable implements HistoryReader {
         () -> read(asked -> new HistorySearch(asked, search).run(), new Page(List.of(), null)));
   }
 
+  /** Runs a search to its end. Other queries and writes take their turns in between. */
+  public Future<DeadClientSearch.Found> search(DeadClientSearch search) {
+    return inTurn(() -> read(search::step, false))
+        .compose(hasMore ->
+            hasMore
+                ? search(search)
+                : inTurn(() -> read(search::finish, new DeadClientSearch.Found(0, List.of()))));
+  }
+
   /** It waits for no other query. */
   @Override
   public Future<List<Row>> latest(String kind, String subject, int count) {

@@ -1,5 +1,6 @@
 package io.phial.node.api;
 
+import io.phial.node.auth.AdminToken;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.config.LogLevel;
 import io.phial.node.config.NodeConfig;
@@ -46,6 +47,7 @@ public final class ApiFixture implements AutoCloseable {
   volatile Future<?> testAlert = Future.succeededFuture(List.of());
   final AdminApi admin =
       new AdminApi(LogLevel.INFO, level -> Future.succeededFuture(), rights -> testAlert);
+  final AdminToken adminToken = new AdminToken();
   final int port;
   private final Vertx vertx = BudgetedTransport.open(new VertxOptions().setEventLoopPoolSize(2));
   private final HttpApi api;
@@ -68,7 +70,7 @@ public final class ApiFixture implements AutoCloseable {
       journal.load(List.of(), 0);
     }
     api = new HttpApi(vertx, "127.0.0.1", settings, queries, journal, authenticator, metrics);
-    api.admin(admin);
+    api.admin(admin, adminToken);
     port = await(api.start());
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.Verdict;
 import io.phial.node.NodeFixture;
 import io.phial.node.api.OpenApiDocument.Operation;
+import io.phial.node.auth.AdminToken;
 import io.phial.node.auth.AuthenticationException;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.EffectiveSetting;
@@ -21,6 +22,8 @@ import java.net.Socket;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -144,11 +147,21 @@ class ApiRightsTest {
   }
 
   @Test
-  void shouldNotAdministerAnOpenNodeThroughAProxy() throws Exception {
+  void shouldAdministerAnOpenNodeOnlyWithItsAdminToken() throws Exception {
     try (ApiFixture open = new ApiFixture()) {
-      assertThat(status(open, "GET /v1/admin/config", "host: localhost:1")).contains("200");
-      for (String header : List.of("forwarded", "x-forwarded-for", "x-real-ip", "via")) {
-        assertThat(status(open, "POST /v1/admin/drain", header + ": 192.0.2.1")).contains("403");
+      open.adminToken.save("");
+      Path file = open.adminToken.file();
+      String forOtherPort = AdminToken.readProof(file, "127.0.0.1", open.port + 1);
+      for (String header : List.of("x: y", "authorization: Bearer " + forOtherPort)) {
+        assertThat(status(open, "POST /v1/admin/drain", header)).contains("401");
+        assertThat(status(open, "GET /v1/admin/config", header)).contains("401");
+      }
+      assertThat(open.admin.drainRequested().isComplete()).isFalse();
+
+      String forThisPort = AdminToken.readProof(file, "127.0.0.1", open.port);
+      for (String token : List.of(forThisPort, Files.readString(file).strip())) {
+        assertThat(status(open, "GET /v1/admin/config", "authorization: Bearer " + token))
+            .contains("200");
       }
     }
   }

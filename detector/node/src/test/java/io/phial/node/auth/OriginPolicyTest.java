@@ -16,9 +16,10 @@ class OriginPolicyTest {
   }
 
   @Test
-  void shouldNotTakeRemoteOrReboundRequestsForLocal() {
-    assertThat(OriginPolicy.isLocal("::1", Map.of("host", "[::1]:8080")::get)).isTrue();
-    assertThat(OriginPolicy.isLocal("192.0.2.1", Map.of("host", "localhost")::get)).isFalse();
-    assertThat(OriginPolicy.isLocal("127.0.0.1", Map.of("host", "evil.example")::get)).isFalse();
+  void shouldNotTakeRemoteOrProxiedRequestsForLocal() {
+    assertThat(OriginPolicy.isLocal("::1", "::1", name -> null)).isTrue();
+    assertThat(OriginPolicy.isLocal("192.0.2.1", "192.0.2.1", name -> null)).isTrue();
+    assertThat(OriginPolicy.isLocal("192.0.2.1", "192.0.2.2", name -> null)).isFalse();
+    assertThat(OriginPolicy.isLocal("127.0.0.1", "127.0.0.1", Map.of("via", "x")::get)).isFalse();
   }
 }
