@@ -7,15 +7,18 @@ import io.phial.node.PhialNode;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Version;
+import java.io.File;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 
 /** The {@code phial} command. */
@@ -49,7 +52,17 @@ public final class Main {
     lookAtSocketsOften();
     PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
     PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
-    System.exit(run(args, out, err, System.getenv(), factory));
+    System.exit(run(args, out, err, environment(), factory));
+  }
+
+  /** Some supervisors set no HOME, although the user has one. A node keeps its data there. */
+  private static Map<String, String> environment() {
+    Map<String, String> all = new HashMap<>(System.getenv());
+    String home = System.getProperty("user.home");
+    if (all.getOrDefault("HOME", "").isEmpty() && new File(home).isDirectory()) {
+      all.put("HOME", home);
+    }
+    return all;
   }
 
   /**
@@ -174,13 +187,18 @@ public final class Main {
     return FAILED;
   }
 
-  private static int misused(CommandLine.ParameterException cause, String[] args) {
+  private static int misused(CommandLine.ParameterException cause, String[] args)
+      throws InterruptedException {
     CommandLine line = cause.getCommandLine();
     String message = String.valueOf(cause.getMessage());
     if (cause instanceof CommandLine.UnmatchedArgumentException) {
       // What follows a misspelled option may be its secret.
       message = message.replaceFirst("(?s)(?<==|', ').*", Secret.MASK + "'");
       message += message.matches(".*'--token['=].*") ? "; use --token-file or PHIAL_TOKEN" : "";
+    }
+    List<String> wrapped = Stream.of(args).dropWhile(word -> !word.equals("--")).skip(1).toList();
+    if (line.getCommand() instanceof RunJobCommand run && !wrapped.isEmpty()) {
+      return run.runUnwatched(wrapped, message);
     }
     line.getErr().println(Secret.quote(message));
     CommandLine.UnmatchedArgumentException.printSuggestions(cause, line.getErr());

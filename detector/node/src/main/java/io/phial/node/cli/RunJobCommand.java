@@ -12,13 +12,13 @@ import java.time.Duration;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -93,33 +93,37 @@ final class RunJobCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    try {
-      return runJob();
-    } catch (ParameterException e) {
-      // Nothing has started yet. A mistyped schedule must not cost a backup.
-      spec.commandLine()
-          .getErr()
-          .println("phial: NOT WATCHED: " + Secret.quote(String.valueOf(e.getMessage())));
-      try {
-        return start(false).waitFor();
-      } catch (IOException failure) {
-        notStarted(failure);
-        return NOT_STARTED;
-      }
-    }
-  }
-
-  private int runJob() throws InterruptedException {
     boolean isPiped = sendsOutput && options.useHttp();
     if (sendsOutput && !isPiped) {
       spec.commandLine()
           .getErr()
           .println("phial: sends no output, because --node names only a TCP port; give a URL");
     }
-    JobRun run =
-        options.start(
-            Phial.builder().id(id),
-            builder -> scheduled(builder).listener(new Refusals()).startRun());
+    JobRun run;
+    try {
+      run =
+          options.start(
+              Phial.builder().id(id),
+              builder -> scheduled(builder).listener(new Refusals()).startRun());
+    } catch (RuntimeException e) {
+      return runUnwatched(command, Objects.requireNonNullElse(e.getMessage(), e.toString()));
+    }
+    return watch(run, isPiped);
+  }
+
+  /** Runs a command without reporting it. A mistyped option must not cost a backup. */
+  int runUnwatched(List<String> words, String problem) throws InterruptedException {
+    command = words;
+    spec.commandLine().getErr().println("phial: NOT WATCHED: " + Secret.quote(problem));
+    try {
+      return start(false).waitFor();
+    } catch (IOException e) {
+      notStarted(e);
+      return NOT_STARTED;
+    }
+  }
+
+  private int watch(JobRun run, boolean isPiped) throws InterruptedException {
     try {
       int exitCode = start(isPiped).waitFor();
       output.settle();

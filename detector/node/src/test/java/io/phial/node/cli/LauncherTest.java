@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs {@code bin/phial} through a link, with a fake Java that prints its pid and arguments. */
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the launcher is a POSIX shell script")
@@ -26,6 +28,7 @@ class LauncherTest {
       printf '%s\\n' $$ "$@"
       for last; do :; done
       case $* in
+        --dry-run*) [ -z "$NO_MEMORY" ] ;;
         *CdsTraining) echo run >>trainings; [ -z "$BROKEN" ] ;;
         *-Xshare:dump*) echo classes >"${last#*=}" ;;
         *) exit 7 ;;
@@ -78,6 +81,48 @@ class LauncherTest {
     for (String version : List.of("25", "25.0.3", "26-ea", "100")) {
       write("my jdk/release", "JAVA_VERSION=\"" + version + "\"\n");
       assertThat(run("node")).endsWith("node");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "missing, cannot find",
+    "old, is too old",
+    "starved, cannot start Phial",
+    "unbuilt, not built"
+  })
+  void shouldRunAWrappedCommandIfPhialCannotStart(String fault, String cause) throws Exception {
+    switch (fault) {
+      case "missing" -> environment.put("JAVA_HOME", dir.resolve("no jdk").toString());
+      case "old" -> write("my jdk/release", "JAVA_VERSION=\"17.0.15\"\n");
+      case "starved" -> environment.put("NO_MEMORY", "yes");
+      default -> Files.delete(jar);
+    }
+    environment.put("PHIAL_TOKEN", "secret");
+    write("job", "printf '[%s]' \"$PHIAL_TOKEN\" \"$@\"; exit 3");
+    Map<String, String> argumentsByLine =
+        Map.of(
+            "run|backup|--cron|0 3 * * *|--send-output|--|sh|job|-x|a b||--|*",
+                "[-x][a b][][--][*]",
+            "--node|n1|run|--every=1h|backup|--typo|--|sh|job", "",
+            "run|backup|sh|--grace|1m|job|now", "[now]");
+    for (var line : argumentsByLine.entrySet()) {
+      Process process = start(line.getKey().split("\\|", -1));
+      assertThat(process.inputReader(UTF_8).readAllAsString())
+          .startsWith("phial: NOT WATCHED: ")
+          .contains(cause)
+          .endsWith("\n[]" + line.getValue());
+      assertThat(process.waitFor()).isEqualTo(3);
+    }
+  }
+
+  @Test
+  void shouldRunNothingElseWithoutJava() throws Exception {
+    environment.put("JAVA_HOME", dir.resolve("no jdk").toString());
+    for (String line : List.of("explain job echo", "run --help", "run echo", "")) {
+      Process process = start(line.split(" ", -1));
+      assertThat(process.inputReader(UTF_8).readAllAsString()).startsWith("cannot find");
+      assertThat(process.waitFor()).isOne();
     }
   }
 
