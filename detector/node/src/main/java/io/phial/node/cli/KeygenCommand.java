@@ -1,6 +1,7 @@
 package io.phial.node.cli;
 
 import io.phial.membership.wire.KeyRing;
+import io.phial.node.config.PrivateFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -102,6 +103,7 @@ final class KeygenCommand implements Callable<Integer> {
       writeClientKeys();
     } else if (file == null) {
       String keys = first().text().strip().replace(": ", ":").replace("\n", ",");
+      PrivateFiles.restrictStandardOutput();
       print("Secret, and the same on all nodes of the cluster.", "keys", keys);
     } else {
       add(file);

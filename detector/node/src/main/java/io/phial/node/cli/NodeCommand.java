@@ -11,6 +11,7 @@ import io.phial.node.config.PrivateFiles;
 import io.phial.node.config.Settings;
 import io.phial.node.config.SettingsSource;
 import io.phial.node.config.StartException;
+import io.phial.node.config.StateDirectory;
 import io.phial.node.config.Version;
 import io.phial.node.logging.Logging;
 import io.vertx.core.Future;
@@ -19,6 +20,7 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -67,6 +69,12 @@ final class NodeCommand implements Callable<Integer> {
     SettingsSource source = flags.source(environment);
     ConfigLoader.Loaded loaded = source.latest();
     NodeConfig config = loaded.config();
+    if (loaded.isDefault(Settings.NODE_DATA_DIR) && config.get(Settings.NODE_DATA_DIR).isEmpty()) {
+      throw new ConfigException(
+          List.of(
+              "node.data-dir must be set, because this user has no home directory;"
+                  + " give a directory, or none to save nothing"));
+    }
     // Tools such as logrotate send it to ask a server to read its files again.
     signals.onHangUp(() -> {
       LOG.info("got SIGHUP, so this node reads its receivers and expectations again");
@@ -82,26 +90,30 @@ final class NodeCommand implements Callable<Integer> {
           .addKeyValue("cluster", config.get(Settings.CLUSTER_NAME))
           .log("node starting");
       loaded.warnings().forEach(LOG::warn);
-      saveGeneratedSecret(config);
+      if (config.delivery().receivers().isEmpty()) {
+        LOG.warn("alerts.receivers is empty, so alerts show only on the page and in the API");
+      }
+      prepareDataDirectory(loaded);
       return run(config, source, logging);
     } finally {
       signals.finished();
     }
   }
 
-  /** With a new secret, a restarted node would reject the beats of the clients it restores. */
-  private static void saveGeneratedSecret(NodeConfig config) {
-    Secret secret = config.clients().secret();
-    if (secret.isGenerated() && !config.get(Settings.NODE_DATA_DIR).isEmpty()) {
-      try {
-        Path directory = Path.of(config.get(Settings.NODE_DATA_DIR));
-        PrivateFiles.prepareDataDirectory(directory);
-        KeyFiles.addClientSecret(directory.resolve(PrivateFiles.SAVED_SECRET), secret.bytes());
-      } catch (IOException e) {
-        LOG.warn("cannot save the clients' secret in node.data-dir: {}", e.toString());
-      } catch (StartException e) {
-        // The start fails for the same reason, and reports it.
+  private static void prepareDataDirectory(ConfigLoader.Loaded loaded) {
+    String directory = loaded.config().get(Settings.NODE_DATA_DIR);
+    Secret secret = loaded.config().clients().secret();
+    try {
+      // With a new secret, a restarted node would reject the beats of the clients it restores.
+      if (secret.isGenerated() && !directory.isEmpty()) {
+        Path prepared = PrivateFiles.prepareDataDirectory(Path.of(directory));
+        KeyFiles.addClientSecret(prepared.resolve(PrivateFiles.SAVED_SECRET), secret.bytes());
       }
+      StateDirectory.mark(loaded);
+    } catch (IOException e) {
+      LOG.warn("cannot write to node.data-dir: {}", e.toString());
+    } catch (StartException e) {
+      // The start fails for the same reason, and reports it.
     }
   }
 

@@ -3,6 +3,7 @@ package io.phial.node.cli;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.Durations;
+import io.phial.node.config.PrivateFiles;
 import io.phial.protocol.ClientIds;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -102,6 +103,7 @@ final class TokenCommand implements Callable<Integer> {
               + Authenticator.TOKEN_CHARS_MAX
               + " characters; use fewer prefixes or shorter ones");
     }
+    PrivateFiles.restrictStandardOutput();
     spec.commandLine().getOut().println(token);
     return Main.OK;
   }

@@ -7,7 +7,8 @@ import java.util.stream.Collectors;
 public final class ConfigException extends Exception {
   private final List<String> problems;
 
-  ConfigException(List<String> problems) {
+  /** Takes one message per problem. */
+  public ConfigException(List<String> problems) {
     super(problems.stream().collect(Collectors.joining("\n")));
     this.problems = List.copyOf(problems);
   }

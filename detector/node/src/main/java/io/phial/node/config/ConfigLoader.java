@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -59,7 +60,13 @@ public final class ConfigLoader {
    * @param settings every option with its value and source, in the order of the documentation
    * @param warnings messages to log once logging is set up; they contain no secrets
    */
-  public record Loaded(NodeConfig config, List<EffectiveSetting> settings, List<String> warnings) {}
+  public record Loaded(NodeConfig config, List<EffectiveSetting> settings, List<String> warnings) {
+    /** Returns whether no file, variable or flag has given this setting a value. */
+    public boolean isDefault(Setting<?> option) {
+      return settings.stream()
+          .anyMatch(it -> it.name().equals(option.name()) && it.source().equals(DEFAULT));
+    }
+  }
 
   /**
    * Loads and validates the configuration.
@@ -113,21 +120,25 @@ public final class ConfigLoader {
       List<EffectiveSetting> settings) {
     String name = Settings.NODE_DATA_DIR.name();
     if ("".equals(values.get(name))) {
-      String usual =
-          StateDirectory.of(
-              environment,
-              System.getProperty("os.name"),
-              String.valueOf(values.get(Settings.CLUSTER_NAME.name())),
-              String.valueOf(values.get(Settings.NODE_ID.name())));
-      values.put(name, usual);
+      String cluster = String.valueOf(values.get(Settings.CLUSTER_NAME.name()));
+      UnaryOperator<String> ofNode =
+          node -> StateDirectory.of(environment, System.getProperty("os.name"), cluster, node);
       String id = String.valueOf(values.get(Settings.NODE_ID.name()));
-      if (settings.contains(new EffectiveSetting(Settings.NODE_ID.name(), id, DEFAULT))) {
-        warnings.addAll(StateDirectory.warnings(Path.of(usual), id));
+      if (!given.containsKey(Settings.NODE_ID.name())) {
+        id = StateDirectory.earlierId(Path.of(ofNode.apply(id)), id).orElse(id);
+        putDefault(Settings.NODE_ID.name(), id, values, settings);
+        warnings.addAll(StateDirectory.warnings(Path.of(ofNode.apply(id)), id));
       }
-      settings.replaceAll(
-          it -> it.name().equals(name) ? new EffectiveSetting(name, usual, DEFAULT) : it);
+      putDefault(name, ofNode.apply(id), values, settings);
     }
     values.replace(name, StateDirectory.NONE, "");
+  }
+
+  private static void putDefault(
+      String name, String value, Map<String, Object> values, List<EffectiveSetting> settings) {
+    values.put(name, value);
+    settings.replaceAll(
+        it -> it.name().equals(name) ? new EffectiveSetting(name, value, DEFAULT) : it);
   }
 
   /** Reads the custom profile names, which determine what other settings exist. */

@@ -7,6 +7,7 @@ import io.phial.core.replication.SequenceRange;
 import io.phial.core.replication.SequenceRangeSet;
 import io.phial.node.config.PrivateFiles;
 import io.phial.node.replication.QuorumMembers;
+import io.phial.node.replication.StorageQuota;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -15,12 +16,16 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Makes the database of a new cluster from the rows of a backup. All methods block. */
 public final class DatabaseRestore {
   private static final long BYTES_PER_WRITE = 8 << 20;
+
+  /** The new cluster must not wait for the old nodes, nor accept a sign-in that has ended since. */
+  private static final Set<String> LEFT_OUT = Set.of(QuorumMembers.KIND, StorageQuota.SESSION);
 
   /** Gives the rows of a backup. */
   @FunctionalInterface
@@ -93,9 +98,8 @@ public final class DatabaseRestore {
     List<Row> page = new ArrayList<>();
     long bytes = 0;
     for (Row row = rows.next(); row != null; row = rows.next()) {
-      if (row.lane() == ReplicationLane.FACTS && row.text().kind().equals(QuorumMembers.KIND)) {
-        // The new cluster must not wait for the old nodes. It must not claim to have had these rows
-        // either: if it meets the old cluster after all, both must agree on who counts.
+      if (row.lane() == ReplicationLane.FACTS && LEFT_OUT.contains(row.text().kind())) {
+        // If the new cluster meets the old one after all, it must not claim to have had these rows.
         held.remove(SequenceRange.of(row));
         continue;
       } else if (row.hasServiceState()) {

@@ -25,6 +25,8 @@ import picocli.CommandLine;
 
 @Timeout(60)
 class NodeCommandTest {
+  private static final Map<String, String> IN_MEMORY = Map.of("PHIAL_NODE_DATA_DIR", "none");
+
   private final ExecutorService runner = Executors.newSingleThreadExecutor();
   private final StopSignals signals = StopSignals.onRequest();
   private final StringWriter out = new StringWriter();
@@ -36,7 +38,7 @@ class NodeCommandTest {
 
   private Future<Integer> run(NodeHandle node, String... args) {
     CommandLine line =
-        new CommandLine(new NodeCommand(Map.of(), config -> node, signals))
+        new CommandLine(new NodeCommand(IN_MEMORY, config -> node, signals))
             .setOut(new PrintWriter(out, true));
     return runner.submit(() -> line.execute(args));
   }
@@ -55,7 +57,7 @@ class NodeCommandTest {
         };
     signals.request();
     for (int i = 0; i < 2; i++) {
-      new CommandLine(new NodeCommand(Map.of(), factory, signals))
+      new CommandLine(new NodeCommand(IN_MEMORY, factory, signals))
           .execute("--node-data-dir=" + data);
     }
     assertThat(used.get(1)).isEqualTo(used.get(0));
@@ -131,7 +133,7 @@ class NodeCommandTest {
     CommandLine line =
         new CommandLine(
             new NodeCommand(
-                Map.of(),
+                IN_MEMORY,
                 config -> {
                   throw new IllegalStateException("no");
                 },

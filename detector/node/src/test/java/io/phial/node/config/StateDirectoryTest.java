@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,5 +51,24 @@ class StateDirectoryTest {
     Path own = Files.createDirectories(Path.of(renamed.config().get(Settings.NODE_DATA_DIR)));
     Files.createFile(own.resolve(PrivateFiles.DATABASE));
     assertThat(ConfigLoader.load(null, environment, Map.of()).warnings()).isEmpty();
+  }
+
+  @Test
+  void shouldKeepTheIdAndTheDataWhenTheHostGetsAnotherName(@TempDir Path state) throws Exception {
+    Map<String, String> environment = Map.of("XDG_STATE_HOME", state.toString());
+    var first = ConfigLoader.load(null, environment, Map.of());
+    var named = ConfigLoader.load(null, environment, Map.of("node.id", "a1"));
+    for (var loaded : List.of(first, named)) {
+      Path data = Files.createDirectories(Path.of(loaded.config().get(Settings.NODE_DATA_DIR)));
+      Files.createFile(data.resolve(PrivateFiles.DATABASE));
+      StateDirectory.mark(loaded);
+    }
+    Path data = Path.of(first.config().get(Settings.NODE_DATA_DIR));
+    Path old = Files.move(data, data.resolveSibling("oldname"));
+
+    var renamed = ConfigLoader.load(null, environment, Map.of());
+    assertThat(renamed.config().node().id()).isEqualTo("oldname");
+    assertThat(renamed.config().get(Settings.NODE_DATA_DIR)).isEqualTo(old.toString());
+    assertThat(renamed.warnings()).isEmpty();
   }
 }
