@@ -1,6 +1,6 @@
 package io.phial.node.ingress.http;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -239,8 +239,9 @@ public final class HttpIngress {
         request,
         bytesMax + secret.length(),
         end -> {
-          String text = new String(end, UTF_8).replace(secret, "*".repeat(secret.length()));
-          byte[] log = Payloads.end(text.getBytes(UTF_8), bytesMax);
+          // This charset keeps every byte, also those that are no UTF-8.
+          String text = new String(end, ISO_8859_1).replace(secret, "*".repeat(secret.length()));
+          byte[] log = Payloads.end(text.getBytes(ISO_8859_1), bytesMax);
           Report run = new Report.Run(spec, caller, step, exitCode, log, reason);
           request(
               request,
