@@ -73,7 +73,10 @@ final class OpenApiDocument {
   }
 
   private static JsonObject parse(String yaml) {
-    Map<String, Object> tree = new Yaml(new SafeConstructor(new LoaderOptions())).load(yaml);
+    // The default limit guards against foreign documents. Ours shares its parameters by aliases.
+    LoaderOptions options = new LoaderOptions();
+    options.setMaxAliasesForCollections(Integer.MAX_VALUE);
+    Map<String, Object> tree = new Yaml(new SafeConstructor(options)).load(yaml);
     return new JsonObject(tree);
   }
 
