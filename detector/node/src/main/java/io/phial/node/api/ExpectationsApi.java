@@ -75,7 +75,7 @@ public final class ExpectationsApi {
     this.calls = new ProbeExecutor(vertx, networks);
   }
 
-  void addTo(HttpRoutes routes, HttpResponses answers, HttpIngress pings, FairQueue lists) {
+  void addTo(HttpRoutes routes, HttpResponses answers, HttpIngress pings, FairQueue lists, NodeQueries queries) {
     var unknownPings = new FairQueue("unknown ping URLs", 32, 256);
     routes.others(new JobPingEndpoint(table, pings, routes, unknownPings)::take);
     routes.add(

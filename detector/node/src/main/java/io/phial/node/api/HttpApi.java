@@ -248,7 +248,7 @@ public final class HttpApi {
 
   /** Serves expectations and their ping URLs too. Call before starting. */
   public void expectations(ExpectationsApi api, HttpIngress pings) {
-    api.addTo(routes, answers, pings, lists);
+    api.addTo(routes, answers, pings, lists, queries);
     expected = api::readableBy;
   }
 
