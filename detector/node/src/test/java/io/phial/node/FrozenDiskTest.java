@@ -4,6 +4,7 @@ import static io.phial.node.NodeFixture.await;
 import static io.phial.node.NodeFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.node.config.Expectation;
 import io.phial.node.database.Disks;
 import io.phial.testkit.Frozen;
 import io.vertx.core.json.JsonObject;
@@ -22,11 +23,15 @@ import org.junit.jupiter.api.io.TempDir;
 class FrozenDiskTest {
   private static final Frozen FROZEN = Frozen.read("facts-0.2.0.txt");
 
+  private static final Frozen NEWER = Frozen.read("facts-0.4.0.txt");
+
   /** These, with the database of FrozenNodeTest, have every option of an expectation. */
   private static final Map<String, String> EXPECTATIONS =
       Map.of(
           "job",
           "job?interval=6h&post-only=true&description=d&runbook=https://w.example/",
+          "chosen",
+          "chosen?interval=6h&grace=3h",
           "probe",
           "probe?url=https://127.0.0.1:1/&interval=1h&timeout=2s&status=204&text=ok"
               + "&warn-before=7d&proxy=true",
@@ -49,6 +54,18 @@ class FrozenDiskTest {
 
   private static String withoutComments(String sql) {
     return sql.replaceAll("--.*", "");
+  }
+
+  @Test
+  void shouldReadAJobThatWasStoredWithItsDefaultGrace() {
+    Map<String, String> stored = new TreeMap<>();
+    new JsonObject(FROZEN.examples().get("job"))
+        .forEach(field -> stored.put(field.getKey(), field.getValue().toString()));
+
+    Expectation job = Expectation.ofStored("job", stored);
+
+    assertThat(job.effectiveOptions()).isEqualTo(stored);
+    assertThat(job.defaulted()).containsExactly("grace");
   }
 
   @Test
@@ -76,7 +93,8 @@ class FrozenDiskTest {
       String sql =
           "SELECT details FROM facts WHERE kind = 'expectation' AND subject = '" + subject + "'";
       Map<String, Object> details = new TreeMap<>(new JsonObject(Disks.ask(data, sql)).getMap());
-      FROZEN.check(subject, new JsonObject(details).encode());
+      (NEWER.examples().containsKey(subject) ? NEWER : FROZEN)
+          .check(subject, new JsonObject(details).encode());
     }
   }
 }

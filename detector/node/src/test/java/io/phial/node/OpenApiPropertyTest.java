@@ -129,6 +129,9 @@ class OpenApiPropertyTest {
         continue;
       }
       beat(SERVICE);
+      if (name.equals("changeExpectation")) {
+        declareWhatChangesNeed();
+      }
       assertThat(send(example(name, Map.of(), 8))).as(name).isEqualTo(200);
       for (Parameter parameter : operation.getParameters()) {
         for (String value : examples(parameter)) {
@@ -137,6 +140,17 @@ class OpenApiPropertyTest {
         }
       }
       assertThat(send(new Call(name, Map.of("unknown", "1"), 0))).as(name).isEqualTo(400);
+    }
+  }
+
+  private static void declareWhatChangesNeed() throws Exception {
+    for (var parameters :
+        List.of(
+            Map.of("id", "shop/web-0", "replace", "true"),
+            Map.of("id", "changed/group", "min", "1"),
+            Map.of("id", "changed/job", "interval", "1h"),
+            Map.of("id", "changed/probe", "url", "http://127.0.0.1:1/", "interval", "1h"))) {
+      assertThat(send(new Call("expect", parameters, 0))).isEqualTo(200);
     }
   }
 
@@ -172,8 +186,17 @@ class OpenApiPropertyTest {
     if (parameters.containsKey("with-secrets") || parameters.containsKey("first-call")) {
       all.putAll(Map.of("id", "example/probed", "url", "http://127.0.0.1:1/", "interval", "1h"));
     }
+    if (parameters.containsKey("replace")) {
+      all.put("id", "example/replace-" + parameters.get("replace"));
+    } else if (operation.equals("expect")) {
+      // The examples share an id, and a service beats under it.
+      all.put("replace", "true");
+    } else if (operation.equals("changeExpectation")) {
+      String kind = all.containsKey("min") ? "group" : all.containsKey("url") ? "probe" : "job";
+      all.put("id", parameters.getOrDefault("id", "changed/" + kind));
+    }
     // A declaration takes a body only as secrets.
-    return new Call(operation, all, operation.equals("expect") ? 0 : bodyBytes);
+    return new Call(operation, all, operation.matches("expect|changeExpectation") ? 0 : bodyBytes);
   }
 
   @Example

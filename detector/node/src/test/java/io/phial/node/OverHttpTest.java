@@ -147,17 +147,6 @@ class OverHttpTest {
   }
 
   @Test
-  void shouldSayThatAClientReplacesAGroup() throws Exception {
-    phial(node, "expect", "replaced/web", "--min", "3");
-    assertThat(phial(node, "expect", "replaced/web", "--min", "2")).doesNotContain("replaces");
-
-    assertThat(phial(node, "expect", "replaced/web"))
-        .contains("replaces the group of that name, which had --min 2");
-    assertThat(phial(node, "expect", "replaced/web")).doesNotContain("replaces");
-    phial(node, "forget", "replaced/web");
-  }
-
-  @Test
   void shouldNotTakeThePreviewOfALinkForARun() throws Exception {
     String printed = phial(node, "expect", "e", "--every", "1h", "--post-only");
     assertThat(printed).contains("\nhttps://example.com/phial/ping/");

@@ -65,6 +65,11 @@ public record Schedule(
     check(isValid, name, "10ms to " + DurationText.exact(nanosMax), DurationText.exact(nanos));
   }
 
+  /** Returns whether the grace is the one that this schedule would have by default. */
+  public boolean hasDefaultGrace() {
+    return equals(new Schedule(cron, zone, intervalNanos, 0, runNanosMax));
+  }
+
   /** Returns whether a client has exactly this schedule. Parses nothing. */
   public boolean isOf(ClientSpec spec) {
     Cron its = spec.cron();

@@ -29,6 +29,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -52,9 +53,14 @@ public final class Expectations {
   /**
    * The outcome of {@link #put}.
    *
+   * @param before what had this id, or null
    * @param isNews false if nothing has changed but what a controller observes
    */
-  public record Stored(Expectation expectation, boolean hasNewSecret, boolean isNews) {}
+  public record Stored(
+      Expectation expectation,
+      @Nullable Expectation before,
+      boolean hasNewSecret,
+      boolean isNews) {}
 
   private final ReplicatedStore replicatedStore;
   private final AdminWriter writer;
@@ -114,7 +120,7 @@ public final class Expectations {
             .collect(Collectors.toMap(Expectation::secretHash, Expectation::id));
     settingsHash =
         declared.stream()
-            .map(one -> one.id() + one.options() + one.secretHash())
+            .map(one -> one.id() + one.effectiveOptions() + one.secretHash())
             .sorted()
             .toList()
             .hashCode();
@@ -169,7 +175,7 @@ public final class Expectations {
   private static Expectation read(String id, JsonObject fields) {
     Map<String, String> options = new HashMap<>();
     fields.forEach(field -> options.put(field.getKey(), String.valueOf(field.getValue())));
-    return Expectation.of(id, options);
+    return Expectation.ofStored(id, options);
   }
 
   private void followPing(String job) {
@@ -206,6 +212,11 @@ public final class Expectations {
   /** As {@link #all}, for the groups. */
   public SortedMap<String, Expectation> groups() {
     return Collections.unmodifiableSortedMap(groups);
+  }
+
+  /** Returns the expectation with this id, or null. A group's id may end in a slash. */
+  public @Nullable Expectation find(String id) {
+    return all.getOrDefault(id, groups.get(Expectation.groupOf(id)));
   }
 
   /** Returns a number that changes with the expectations. */
@@ -326,10 +337,22 @@ public final class Expectations {
    */
   public Future<Stored> put(
       Expectation wanted, boolean isNewSecret, Author author, Predicate<String> mayChange) {
+    return put(() -> wanted, isNewSecret, author, mayChange);
+  }
+
+  /**
+   * As above, for an expectation that depends on the present one.
+   *
+   * @param edit runs once this node has caught up, and no other change here comes between it and
+   *     the write. What it throws fails the result.
+   */
+  public Future<Stored> put(
+      Supplier<Expectation> edit, boolean isNewSecret, Author author, Predicate<String> mayChange) {
     return writer.run(
         author,
         Quorum.MAJORITY,
         rows -> {
+          Expectation wanted = edit.get();
           String id = wanted.id();
           Expectation before = all.get(id);
           check(before, mayChange);
@@ -367,7 +390,7 @@ public final class Expectations {
                     before == null ? 0 : before.min()));
           }
           onRows(rows);
-          return new Stored(next, hasNewSecret, isNews);
+          return new Stored(next, before, hasNewSecret, isNews);
         });
   }
 
@@ -414,7 +437,7 @@ public final class Expectations {
 
   private static Row.Text text(Expectation one, Author author) {
     JsonObject fields = new JsonObject();
-    one.options().forEach(fields::put);
+    one.storedOptions().forEach(fields::put);
     return new Row.Text(EXPECTATION, one.id(), "", fields.encode(), author.name());
   }
 
@@ -433,7 +456,7 @@ public final class Expectations {
         author,
         Quorum.MAJORITY,
         rows -> {
-          Expectation known = all.getOrDefault(id, groups.get(Expectation.groupOf(id)));
+          Expectation known = find(id);
           check(known, mayChange);
           if (known == null && !mayChange.test(id)) {
             throw new ForbiddenException(id);

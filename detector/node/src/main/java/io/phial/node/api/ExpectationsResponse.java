@@ -6,6 +6,7 @@ import io.phial.node.config.ControllerStatus;
 import io.phial.node.config.Expectation;
 import io.phial.protocol.ClientIds;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -28,45 +29,69 @@ public record ExpectationsResponse(boolean partial, List<ExpectationJson> expect
       String source,
       String kind,
       @Nullable Map<String, String> schedule,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> defaulted,
       @Nullable Map<String, String> probe,
       @Nullable Map<String, String> management,
       @Nullable Long certificateExpiresAt,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) String description,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) String runbook) {
-    /** Converts an expectation. */
+    /**
+     * Converts an expectation.
+     *
+     * @param isFailing whether its client is failing although it is live
+     */
     public static ExpectationJson of(
-        Expectation one, long live, String source, @Nullable Long certificateEndMillis) {
+        Expectation one,
+        long live,
+        boolean isFailing,
+        String source,
+        @Nullable Long certificateEndMillis) {
       ControllerStatus management = one.management();
       return new ExpectationJson(
           one.id(),
           one.min(),
           live,
-          live >= Math.max(1, one.min()) && (management == null || management.fault().isEmpty()),
+          live >= Math.max(1, one.min())
+              && !isFailing
+              && (management == null || management.fault().isEmpty()),
           source,
           one.kind().word(),
           one.schedule() == null ? null : one.scheduleOptions(),
-          one.probe() == null ? null : one.probe().shownOptions(),
+          one.defaulted(),
+          one.probe() == null ? null : one.probeOptions(),
           management == null ? null : management.options(),
           certificateEndMillis,
           one.notes().description(),
           one.notes().runbook());
     }
+
+    private String scope() {
+      return min > 0 ? Expectation.scopeOfGroup(id) : id;
+    }
   }
 
-  /**
-   * Returns the first expectations whose ids have a prefix, and that are of a kind unless that is
-   * null.
-   */
-  ExpectationsResponse select(String prefix, @Nullable String kind, int limit) {
-    Predicate<ExpectationJson> isWanted =
-        row -> ClientIds.hasPrefix(row.id, prefix) && (kind == null || row.kind.equals(kind));
-    return new ExpectationsResponse(
-        partial, expectations.stream().filter(isWanted).limit(limit).toList());
+  /** The first of the expectations that match, and how many do. */
+  record Selection(boolean partial, int total, List<ExpectationJson> expectations) {}
+
+  /** Applies the parameters of {@code listExpectations}. */
+  Selection select(Map<String, String> parameters) {
+    String prefix = parameters.getOrDefault("prefix", "");
+    String search = parameters.getOrDefault("search", "").toLowerCase(Locale.ROOT);
+    String kind = parameters.get("kind");
+    String met = parameters.get("met");
+    List<ExpectationJson> matches =
+        expectations.stream()
+            .filter(row -> ClientIds.hasPrefix(row.scope(), prefix))
+            .filter(row -> row.scope().toLowerCase(Locale.ROOT).contains(search))
+            .filter(row -> kind == null || row.kind.equals(kind))
+            .filter(row -> met == null || row.met == Boolean.parseBoolean(met))
+            .toList();
+    int limit = Math.min(matches.size(), Integer.parseInt(parameters.get("limit")));
+    return new Selection(partial, matches.size(), matches.subList(0, limit));
   }
 
   ExpectationsResponse within(Rights rights) {
-    Predicate<ExpectationJson> mayRead =
-        row -> rights.mayRead(new Expectation(row.id, row.min).scope());
+    Predicate<ExpectationJson> mayRead = row -> rights.mayRead(row.scope());
     return new ExpectationsResponse(partial, expectations.stream().filter(mayRead).toList());
   }
 }

@@ -1,5 +1,7 @@
 package io.phial.node.api;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.phial.node.admin.Mutes;
 import io.phial.node.admin.Mutes.Mute;
 import io.phial.node.api.ExpectationsApi.Outcome;
@@ -14,11 +16,15 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Serves {@code /v1/mutes} on the API's event loop, and logs who changed what. */
 final class MutesApi {
 
   private static final long AHEAD_MILLIS_MAX = TimeUnit.DAYS.toMillis(366);
+
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  record Reply(@JsonUnwrapped Mute mute, @Nullable Mute replaced) {}
 
   private final Mutes mutes;
 
@@ -39,9 +45,13 @@ final class MutesApi {
   }
 
   private Map<String, Object> list(Rights rights) {
-    List<Mute> readable =
-        mutes.active().stream().filter(mute -> rights.mayRead(Mutes.scopeOf(mute.id()))).toList();
-    return new TreeMap<>(Map.of("partial", mutes.mayBeOutdated(), "mutes", readable));
+    return new TreeMap<>(Map.of("partial", mutes.mayBeOutdated(), "mutes", readable(rights)));
+  }
+
+  private List<Mute> readable(Rights rights) {
+    return mutes.active().stream()
+        .filter(mute -> rights.mayRead(Mutes.scopeOf(mute.id())))
+        .toList();
   }
 
   private Future<Outcome> mute(
@@ -70,10 +80,15 @@ final class MutesApi {
       return ExpectationsApi.forbidden(mute.id());
     }
     String action = "mutes " + mute.id() + " until " + Instant.ofEpochMilli(mute.until());
+    Mute replaced =
+        readable(rights).stream()
+            .filter(other -> other.id().equals(mute.id()) && other.from() == mute.from())
+            .findAny()
+            .orElse(null);
     return mutes
         .put(mute, AdminApi.author(request, rights))
         .onSuccess(stored -> AdminApi.audit(request, rights, action + " (" + reason + ")"))
-        .map(new Outcome(200, mute));
+        .map(new Outcome(200, new Reply(mute, replaced)));
   }
 
   private Future<Outcome> end(

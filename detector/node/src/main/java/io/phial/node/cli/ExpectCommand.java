@@ -139,6 +139,12 @@ final class ExpectCommand extends QueryCommand {
       description = "Its alerts link to this. '' removes it.")
   private @Nullable String runbook;
 
+  @Option(
+      names = "--replace",
+      description =
+          "Let a job or a probe take over a live client, or a group and a single client replace each other.")
+  private boolean mayReplace;
+
   @Override
   public Integer call() throws IOException {
     require(min == null || (min >= 1 && !id.isEmpty()), "--min needs an ID and must be 1 or more");
@@ -148,7 +154,7 @@ final class ExpectCommand extends QueryCommand {
       output.print(answer, terminal -> table(answer, terminal));
     } else {
       JsonFields answer = api.call("PUT", PATH + "/" + NodeApi.encoded(id) + query(), secrets());
-      output.print(answer, terminal -> confirmation(answer) + replacedGroup(answer));
+      output.print(answer, terminal -> replaced(answer) + confirmation(answer));
     }
     return Main.OK;
   }
@@ -187,7 +193,8 @@ final class ExpectCommand extends QueryCommand {
             + (ofProbe.isEmpty() ? "" : ofProbe + "&first-call=true")
             + (description == null ? "" : "&description=" + NodeApi.encoded(description))
             + (runbook == null ? "" : "&runbook=" + NodeApi.encoded(runbook))
-            + (isNewUrl ? "&new-url=true" : "");
+            + (isNewUrl ? "&new-url=true" : "")
+            + (mayReplace ? "&replace=true" : "");
     return query.replaceFirst("&", "?");
   }
 
@@ -224,11 +231,9 @@ final class ExpectCommand extends QueryCommand {
         + "\n";
   }
 
-  private static String replacedGroup(JsonFields answer) {
-    return answer.has("replacedMin")
-        ? "This replaces the group of that name, which had --min "
-            + answer.number("replacedMin")
-            + ".\n"
+  private static String replaced(JsonFields answer) {
+    return answer.has("replaced")
+        ? "This replaces: " + Terminal.escape(answer.text("replaced")) + "\n"
         : "";
   }
 
@@ -244,8 +249,13 @@ final class ExpectCommand extends QueryCommand {
   }
 
   private static String schedule(JsonFields row) {
+    List<?> defaulted = row.list("defaulted");
     return row.object(row.has("probe") ? "probe" : "schedule").values().entrySet().stream()
-        .map(option -> option.getKey() + " " + option.getValue())
+        .map(option ->
+            option.getKey()
+                + " "
+                + option.getValue()
+                + (defaulted.contains(option.getKey()) ? " (default)" : ""))
         .collect(Collectors.joining(", "));
   }
 
@@ -258,7 +268,7 @@ final class ExpectCommand extends QueryCommand {
           isGroup ? "group" : row.has("schedule") ? "job" : row.has("probe") ? "probe" : "client",
           row.text("live"),
           isGroup ? row.text("min") : "1",
-          row.is("met") ? "yes" : "NO",
+          row.is("met") ? "yes" : answer.is("partial") ? "?" : "NO",
           row.text("source"),
           schedule(row));
     }
@@ -294,7 +304,10 @@ final class ExpectCommand extends QueryCommand {
                       + " of "
                       + row.text("min")
                       + " members are live"
-                  : "client " + row.text("id") + " is expected, but is not live");
+                  : "client "
+                      + row.text("id")
+                      + " is expected, but "
+                      + (row.number("live") > 0 ? "keeps failing" : "is not live"));
     }
     if (unmet.size() > UNMET_SHOWN_MAX) {
       problems.add(unmet.size() + " expectations are not met; `phial expect` lists them all");

@@ -1,9 +1,12 @@
 package io.phial.node.cli;
 
 import io.phial.client.access.NodeApi;
+import io.phial.protocol.ClientIds;
 import java.io.IOException;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -59,15 +62,54 @@ final class MuteCommand extends QueryCommand {
       output.print(answer, terminal -> "Ended the mute of " + name + "\n");
     } else {
       JsonFields mute = api.call("PUT", path);
+      String hint =
+          coversNothing()
+              ? "No client, expectation or alert that you may read has this prefix. Check its spelling.\n"
+              : "";
       output.print(
           mute,
           terminal ->
               (from == null ? "Muted " + name : "Will mute " + name + " from " + from(mute))
                   + " until "
                   + until(mute)
-                  + "\n");
+                  + "\n"
+                  + replaced(mute)
+                  + hint);
     }
     return Main.OK;
+  }
+
+  private static String replaced(JsonFields mute) {
+    JsonFields before = mute.object("replaced");
+    return mute.has("replaced")
+        ? "This replaces the mute by "
+            + Terminal.escape(before.text("author"))
+            + " until "
+            + until(before)
+            + ".\n"
+        : "";
+  }
+
+  /** Such a mute is allowed, because its clients may be about to come. It may also be a typo. */
+  private boolean coversNothing() {
+    String query = "?limit=0" + ApiOptions.parameter("prefix", id);
+    Predicate<JsonFields> isEmpty = answer -> !answer.is("partial") && answer.number("total") == 0;
+    Predicate<JsonFields> isCovered = alert -> ClientIds.hasPrefix(alert.text("subject"), id);
+    return !id.equals("*")
+        && read("/v1/clients" + query).filter(isEmpty).isPresent()
+        && read("/v1/expectations" + query).filter(isEmpty).isPresent()
+        && read("/v1/alerts")
+            .filter(it -> it.objects("alerts").stream().noneMatch(isCovered))
+            .isPresent();
+  }
+
+  /** A mute needs no read right, and must not fail for the sake of a hint. */
+  private Optional<JsonFields> read(String path) {
+    try {
+      return Optional.of(api.call("GET", path));
+    } catch (IOException _) {
+      return Optional.empty();
+    }
   }
 
   private static String table(JsonFields answer, Terminal terminal) {

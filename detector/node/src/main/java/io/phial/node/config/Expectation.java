@@ -16,6 +16,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  * @param secretHash the {@linkplain #hashOf hash} of a job's ping secret; empty for none
  * @param isPostOnly whether only a POST counts as a ping, so that the preview of a link does not
  * @param management null unless a controller keeps it up to date
+ * @param chosen which of {@code grace} and {@code timeout} were given. Their defaults depend on the
+ *     schedule, and must follow when that changes.
  */
 public record Expectation(
     String id,
@@ -38,13 +42,20 @@ public record Expectation(
     String secretHash,
     boolean isPostOnly,
     AlertAnnotations notes,
-    @Nullable ControllerStatus management) {
+    @Nullable ControllerStatus management,
+    Set<String> chosen) {
 
   /** The most expectations in the settings. */
   public static final int COUNT_MAX = 1_000;
 
   /** What comes before the secret in the path of a ping URL. */
   public static final String PING_PATH = "/ping/";
+
+  private static final String GRACE = "grace";
+  private static final String TIMEOUT = "timeout";
+
+  /** Marks a stored grace that was chosen although it equals the default. */
+  private static final String GRACE_CHOSEN = "grace-chosen";
 
   private static final Set<String> SCHEDULE_OPTIONS =
       Set.of("cron", "tz", "interval", "grace", "max-run", "post-only");
@@ -70,6 +81,7 @@ public record Expectation(
   /** Throws {@link IllegalArgumentException} with a message for the user if a value is invalid. */
   public Expectation {
     id = min > 0 ? groupOf(id) : id;
+    chosen = Set.copyOf(chosen);
     if (!ClientIds.isValid(id)) {
       throw new IllegalArgumentException("id " + ClientIds.problem(id));
     } else if (min > 0 && (id.endsWith("/") || id.endsWith("*"))) {
@@ -93,7 +105,7 @@ public record Expectation(
 
   /** Expects a client or a group without a schedule. */
   public Expectation(String id, int min) {
-    this(id, min, null, null, "", false, AlertAnnotations.NONE, null);
+    this(id, min, null, null, "", false, AlertAnnotations.NONE, null, Set.of());
   }
 
   /** Reads the {@link #options}, and ignores others. */
@@ -124,7 +136,37 @@ public record Expectation(
         ValueTypes.truth().parse(options.getOrDefault("post-only", "false")),
         new AlertAnnotations(
             options.getOrDefault("description", ""), options.getOrDefault("runbook", "")),
-        ControllerStatus.of(options));
+        ControllerStatus.of(options),
+        Stream.of(GRACE, TIMEOUT)
+            .filter(name -> !duration(name, options, Duration.ZERO).isZero())
+            .collect(Collectors.toSet()));
+  }
+
+  /**
+   * Reads the {@link #storedOptions}. Versions up to 0.3.0 stored the default grace like a chosen
+   * one. So a grace that equals the default counts as the default, unless it is marked.
+   */
+  public static Expectation ofStored(String id, Map<String, String> stored) {
+    Expectation read = of(id, stored);
+    if (stored.containsKey(GRACE_CHOSEN) || !read.hasChosenTheDefaultGrace()) {
+      return read;
+    }
+    Map<String, String> options = read.options();
+    options.remove(GRACE);
+    return of(id, options);
+  }
+
+  /** Returns the {@link #options} as the nodes store them. */
+  public Map<String, String> storedOptions() {
+    Map<String, String> options = options();
+    if (hasChosenTheDefaultGrace()) {
+      options.put(GRACE_CHOSEN, "true");
+    }
+    return options;
+  }
+
+  private boolean hasChosenTheDefaultGrace() {
+    return schedule != null && chosen.contains(GRACE) && schedule.hasDefaultGrace();
   }
 
   static Duration duration(String name, Map<String, String> options, Duration ifAbsent) {
@@ -170,15 +212,63 @@ public record Expectation(
             }
           });
     }
-    if (probe != null && change.containsKey("url") && !probe.hasOriginOf(change.get("url"))) {
-      all.remove(ProbeSecrets.OPTION);
+    return merged(all, change);
+  }
+
+  /**
+   * Returns the options after a change that names only what differs. An empty value removes an
+   * option. A probe's secrets stay as in {@link #keptIn}.
+   */
+  public Map<String, String> editedBy(Map<String, String> change) {
+    Map<String, String> all = options();
+    if (schedule != null && !change.getOrDefault("cron", "").isEmpty()) {
+      all.remove("interval");
+    } else if (schedule != null && !change.getOrDefault("interval", "").isEmpty()) {
+      all.keySet().removeAll(Set.of("cron", "tz"));
     }
-    all.putAll(change);
+    merged(all, change).values().removeIf(String::isEmpty);
     return all;
   }
 
-  /** Returns all of it but the id and the ping secret. It reveals the secrets of a probe. */
+  private Map<String, String> merged(Map<String, String> kept, Map<String, String> change) {
+    String url = change.get("url");
+    if (probe != null && url != null && !probe.hasOriginOf(url)) {
+      kept.remove(ProbeSecrets.OPTION);
+    }
+    kept.putAll(change);
+    return kept;
+  }
+
+  /**
+   * Returns what was declared, without the id and the ping secret. It reveals the secrets of a
+   * probe.
+   */
   public Map<String, String> options() {
+    Map<String, String> options = effectiveOptions();
+    defaulted().forEach(options::remove);
+    return withChosenTimeout(options);
+  }
+
+  /** Returns the names in the {@link #scheduleOptions} whose values nobody has chosen. */
+  public List<String> defaulted() {
+    boolean isDefault = schedule != null && schedule.graceNanos() > 0 && !chosen.contains(GRACE);
+    return isDefault ? List.of(GRACE) : List.of();
+  }
+
+  /** Returns the probe with its secrets masked. Empty if there is none. */
+  public Map<String, String> probeOptions() {
+    return probe == null ? Map.of() : withChosenTimeout(probe.shownOptions());
+  }
+
+  private Map<String, String> withChosenTimeout(Map<String, String> options) {
+    if (probe != null && chosen.contains(TIMEOUT)) {
+      options.put(TIMEOUT, DurationText.exact(probe.timeout()));
+    }
+    return options;
+  }
+
+  /** As {@link #options}, but the same for two expectations that have the same effect. */
+  public Map<String, String> effectiveOptions() {
     Map<String, String> options =
         new LinkedHashMap<>(probe == null ? scheduleOptions() : probe.options());
     options.put("min", Integer.toString(min));
@@ -197,7 +287,7 @@ public record Expectation(
 
   /** Describes it for the log and the history, with every option but without secrets. */
   public String describe() {
-    Map<String, String> shown = options();
+    Map<String, String> shown = effectiveOptions();
     shown.remove("min");
     shown.putAll(probe == null ? Map.of() : probe.shownOptions());
     return text() + (shown.isEmpty() ? "" : " " + shown);
@@ -205,7 +295,7 @@ public record Expectation(
 
   /** Returns whether both are the same but for what a controller has seen of the workload. */
   public boolean differsOnlyInObservations(Expectation other) {
-    List<Map<String, String>> both = List.of(options(), other.options());
+    List<Map<String, String>> both = List.of(effectiveOptions(), other.effectiveOptions());
     both.forEach(it ->
         it.keySet()
             .removeAll(
@@ -244,7 +334,7 @@ public record Expectation(
 
   /** Returns a copy with another ping secret. */
   public Expectation withSecretHash(String hash) {
-    return new Expectation(id, min, schedule, probe, hash, isPostOnly, notes, management);
+    return new Expectation(id, min, schedule, probe, hash, isPostOnly, notes, management, chosen);
   }
 
   /** Returns a prefix without its final slashes, unless it would then select other groups. */

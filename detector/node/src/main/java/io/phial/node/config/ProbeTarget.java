@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a node calls to check a service that sends no heartbeats. Immutable.
@@ -155,6 +156,28 @@ public record ProbeTarget(
     } catch (IllegalArgumentException e) {
       return false;
     }
+  }
+
+  /**
+   * Returns a URL that somebody has sent, with the query that its mask stands for. People copy the
+   * masked URL to edit it. The query may be a secret, so it goes to no other origin.
+   *
+   * @param before the probe that this URL changes, or null
+   * @throws IllegalArgumentException if the mask stands for nothing that this URL may have
+   */
+  public static String unmasked(String url, @Nullable ProbeTarget before) {
+    String[] parts = url.split("\\?", 2);
+    if (parts.length == 1 || !parts[1].contains(Secret.MASK)) {
+      return url;
+    }
+    String query =
+        before != null && before.hasOriginOf(parts[0]) ? before.url.uri().getRawQuery() : null;
+    require(
+        query != null && parts[1].equals(Secret.MASK),
+        "url has the mask "
+            + Secret.MASK
+            + " in its query; give the real query, which is kept only whole and for the same scheme, host and port");
+    return parts[0] + "?" + query;
   }
 
   /** Returns the host and the port. */

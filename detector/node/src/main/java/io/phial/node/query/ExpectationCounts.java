@@ -3,6 +3,7 @@ package io.phial.node.query;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
+import io.phial.core.health.Health;
 import io.phial.core.shard.Shard;
 import io.phial.node.admin.CertificateExpiries;
 import io.phial.node.admin.Expectations;
@@ -48,15 +49,18 @@ public final class ExpectationCounts {
    *
    * @param live by {@link Expectation#text}, for the groups with members and for the single clients
    *     that are live
+   * @param failing the single clients that are live but failing, as when half of their checks fail
    * @param known a hash of the expectations that it has counted
    * @param settings the node's {@link Expectations#settingsHash}
    * @param slots how many slots it has counted
    */
-  record Counts(Map<String, Long> live, int known, int settings, int slots) {
-    static final Counts MISSING = new Counts(Map.of(), 0, 0, 0);
+  record Counts(Map<String, Long> live, Set<String> failing, int known, int settings, int slots) {
+    static final Counts MISSING = new Counts(Map.of(), Set.of(), 0, 0, 0);
 
     Counts {
       live = Map.copyOf(live);
+      // A node of the previous version does not send it.
+      failing = failing == null ? Set.of() : Set.copyOf(failing);
     }
   }
 
@@ -188,7 +192,9 @@ public final class ExpectationCounts {
     List<String> keys = all.stream().map(Expectation::text).toList();
     int known = keys.hashCode();
     Map<String, Long> counted = new HashMap<>();
+    Set<String> failing = new HashSet<>();
     for (Counts node : nodes) {
+      failing.addAll(node.failing());
       isPartial |= !all.isEmpty() && node.known() != known;
       node.live().forEach((key, live) -> counted.merge(key, live, Long::sum));
     }
@@ -209,7 +215,7 @@ public final class ExpectationCounts {
       String source = table.isFromSettings(one.id()) ? "settings" : "api";
       rows.add(
           ExpectationsResponse.ExpectationJson.of(
-              one, live, source, certificates.endMillis(one.id())));
+              one, live, failing.contains(one.id()), source, certificates.endMillis(one.id())));
       if (one.isGroup()) {
         series.put(one.id(), live - one.min());
         if (!isPartial && live >= one.min()) {
@@ -231,9 +237,10 @@ public final class ExpectationCounts {
 
   private Future<Counts> local(List<Expectation> all) {
     Map<String, Long> live = new ConcurrentHashMap<>();
+    Set<String> failing = ConcurrentHashMap.newKeySet();
     List<Future<Integer>> slots = new ArrayList<>();
     for (ShardLoop shard : shards.all()) {
-      slots.add(shard.ask((own, now) -> lookUp(own, all, live, now)));
+      slots.add(shard.ask((own, now) -> lookUp(own, all, live, failing, now)));
     }
     Map<String, String> groups =
         all.stream()
@@ -248,6 +255,7 @@ public final class ExpectationCounts {
         .map(covered ->
             new Counts(
                 live,
+                failing,
                 all.stream().map(Expectation::text).toList().hashCode(),
                 table.settingsHash(),
                 covered));
@@ -263,13 +271,20 @@ public final class ExpectationCounts {
 
   /** Counts the single clients of one shard, and returns how many slots that covers. */
   private int lookUp(
-      ShardLoop shard, List<Expectation> all, Map<String, Long> live, long nowNanos) {
+      ShardLoop shard,
+      List<Expectation> all,
+      Map<String, Long> live,
+      Set<String> failing,
+      long nowNanos) {
     for (Expectation one : all) {
       if (!one.isGroup() && shards.ofId(one.id()) == shard) {
         int row = shard.shard().rowOf(one.id());
-        boolean isLive = row != Shard.NONE && shard.health().of(row, one.id(), nowNanos).isLive();
-        if (isLive) {
+        Health health = row == Shard.NONE ? null : shard.health().of(row, one.id(), nowNanos);
+        if (health != null && health.isLive()) {
           live.put(one.text(), 1L);
+          if (health.isFailing()) {
+            failing.add(one.id());
+          }
         }
       }
     }

@@ -154,6 +154,14 @@ paths:
           in: query
           description: Only those of this kind.
           schema: {type: string, enum: [client, group, job, probe]}
+        - name: search
+          in: query
+          description: Only ids that contain these characters, in upper or lower case.
+          schema: *idText
+        - name: met
+          in: query
+          description: Only those that are met, or only those that are not.
+          schema: {type: boolean}
         - name: limit
           in: query
           description: The most to list.
@@ -184,71 +192,88 @@ paths:
           in: query
           description: Above 0, the id is a prefix such as `shop/web` or `web-`, which needs this many live members.
           schema: {type: integer, minimum: 0, maximum: 100000000, default: 0}
-        - name: cron
+        - &expect-cron
+          name: cron
           in: query
           description: When the job runs, as the five fields of a crontab.
           schema: {type: string, examples: ['0 3 * * 1-5']}
-        - name: tz
+        - &expect-tz
+          name: tz
           in: query
           description: The time zone of `cron`, such as Europe/Berlin. The default is UTC.
           schema: {type: string}
-        - name: interval
+        - &expect-interval
+          name: interval
           in: query
           description: The time between runs, up to 400d, instead of `cron`. For a probe 100ms to 24h, by default 5s.
           schema: {type: string, examples: [6h]}
-        - name: grace
+        - &expect-grace
+          name: grace
           in: query
           description: How late a run may be, up to 31d. Needs `cron` or `interval`.
           schema: {type: string}
-        - name: max-run
+        - &expect-max-run
+          name: max-run
           in: query
           description: The longest run time, up to 31d. Needs `cron` or `interval`.
           schema: {type: string}
-        - name: post-only
+        - &expect-post-only
+          name: post-only
           in: query
           description: Only a POST counts as a ping, so the preview of a link in a chat does not. It stays until you give `false`. Needs `cron` or `interval`.
           schema: {type: boolean}
-        - name: url
+        - &expect-url
+          name: url
           in: query
-          description: The address to probe. It begins with https, http, tcp or grpc. Readers see all of it but its query.
+          description: The address to probe. It begins with https, http, tcp or grpc. Readers see its query as `******`. Send that mask to keep the query while the scheme, host and port stay.
           schema: {type: string}
-        - name: timeout
+        - &expect-timeout
+          name: timeout
           in: query
           description: A probe fails after this time, up to 60s. The default is 5s, or the interval if that is shorter.
           schema: {type: string}
-        - name: failures
+        - &expect-failures
+          name: failures
           in: query
           description: So many failed calls in a row make a probed client DEAD, 1 to 60. The default is 4.
           schema: {type: string}
-        - name: status
+        - &expect-status
+          name: status
           in: query
           description: The HTTP status that a probe needs. By default, any 2xx will do.
           schema: {type: string}
-        - name: text
+        - &expect-text
+          name: text
           in: query
           description: What the first 4 MiB of the answer must contain, in up to 128 characters.
           schema: {type: string}
-        - name: warn-before
+        - &expect-warn-before
+          name: warn-before
           in: query
           description: How long before its end a certificate raises a warning, or 0s for never. The default is 14d.
           schema: {type: string}
-        - name: proxy
+        - &expect-proxy
+          name: proxy
           in: query
           description: With `true`, the probe goes through the proxy of the settings.
           schema: {type: string}
-        - name: with-secrets
+        - &expect-with-secrets
+          name: with-secrets
           in: query
           description: The body replaces the probe's secrets. An empty one removes them.
           schema: {type: boolean, default: false}
-        - name: first-call
+        - &expect-first-call
+          name: first-call
           in: query
           description: The node calls the probe's target once, and waits up to 6 s to return `firstResult`.
           schema: {type: boolean, default: false}
-        - name: description
+        - &expect-description
+          name: description
           in: query
           description: One line that its alerts repeat. It stays until you give another, or an empty one.
           schema: {type: string, examples: [The shop's front door]}
-        - name: runbook
+        - &expect-runbook
+          name: runbook
           in: query
           description: A link that its alerts repeat. It stays like `description`.
           schema: {type: string, examples: ['https://wiki.example/shop']}
@@ -294,11 +319,19 @@ paths:
           in: query
           description: With `managed-by`. Up to 32 letters and digits, which the controller can read back after a restart.
           schema: {type: string}
-        - name: new-url
+        - &expect-new-url
+          name: new-url
           in: query
           description: Replaces the job's ping URL.
           schema: {type: boolean, default: false}
-      requestBody:
+        - name: replace
+          in: query
+          description: >-
+            Without it, a job or a probe does not take over a live service, a probe does not take over a job, and a group and
+            a single client do not replace each other. `true` allows that. `false` also refuses an id that is expected already,
+            or that any client still uses.
+          schema: {type: boolean}
+      requestBody: &secrets
         description: Only with `with-secrets`. Up to 4,096 bytes, in lines of `user=NAME:PASSWORD` for basic authentication, or of headers. No response shows them.
         content: {text/plain: {schema: {type: string, examples: ['X-Api-Key: 7f3a']}}}
       responses:
@@ -311,7 +344,53 @@ paths:
         '409':
           description: >-
             The settings declare this id, a controller manages it, its tenant has no room, a job or a probe would change its kind,
-            or `new-url` names no job.
+            `new-url` names no job, or `replace` does not allow it.
+          content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    patch:
+      operationId: changeExpectation
+      security: [{token: [expect]}, {certificate: [expect]}]
+      tags: [clients]
+      summary: Change some options of an expectation, and keep the others
+      description: >-
+        An empty value returns an option to its default. A job's `cron` and `interval` replace each other.
+        A probe loses its secrets if its scheme, host or port changes, unless you send them again.
+      parameters:
+        - name: min
+          in: query
+          description: The group's minimum.
+          schema: {type: integer, minimum: 1, maximum: 100000000}
+        - *expect-cron
+        - *expect-tz
+        - *expect-interval
+        - *expect-grace
+        - *expect-max-run
+        - *expect-post-only
+        - *expect-url
+        - *expect-timeout
+        - *expect-failures
+        - *expect-status
+        - *expect-text
+        - *expect-warn-before
+        - *expect-proxy
+        - *expect-with-secrets
+        - *expect-first-call
+        - *expect-description
+        - *expect-runbook
+        - *expect-new-url
+      requestBody: *secrets
+      responses:
+        '200':
+          description: The cluster has stored the change.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/ExpectReply'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404':
+          description: The id is not expected.
+          content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
+        '409':
+          description: The settings declare this id, a controller manages it, its tenant has no room, or it would change its kind.
           content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
         '503': {$ref: '#/components/responses/Unavailable'}
     delete:
@@ -379,7 +458,7 @@ paths:
       responses:
         '200':
           description: The cluster has stored the mute.
-          content: {application/json: {schema: {$ref: 'schemas.yaml#/Mute'}}}
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/MuteReply'}}}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}

@@ -26,6 +26,13 @@ Problem:
     title: {type: string, description: The name of the HTTP status.}
     status: {type: integer, description: The HTTP status.}
     detail: {type: string, description: "What was wrong, in one sentence."}
+    takenBy:
+      type: object
+      description: What an expectation would replace. Only if `replace=true` would allow that.
+      required: [kind, id]
+      properties:
+        kind: {type: string, enum: [expectation, client], description: What has that name.}
+        id: {type: string, description: Its id.}
     checks: {$ref: '#/Checks', description: Only from `/livez` and `/readyz`.}
     problems:
       type: array
@@ -180,7 +187,7 @@ History:
   type: object
   required: [partial, keptSince, entries]
   properties:
-    partial: &lacksHistory
+    partial:
       type: boolean
       description: True if this node has not caught up, reaches no majority, or its disk is behind.
     keptSince: {type: integer, format: int64, description: Entries from before this Unix time may have been pruned. 0 if none were.}
@@ -232,7 +239,7 @@ Availability:
   type: object
   required: [partial, from, to, upMs, downMs, leftMs, unknownMs, outages, availability, clientCount, clients, gaps, parts]
   properties:
-    partial: *lacksHistory
+    partial: {type: boolean, description: 'As in `History`, or a node did not say which of its clients are UNKNOWN.'}
     from: {$ref: '#/Time', description: The start.}
     to: {$ref: '#/Time', description: The end.}
     upMs: &upMs {type: integer, format: int64, description: 'ALIVE, or SUSPECT and then heard again.'}
@@ -451,9 +458,10 @@ Alert:
 Expectations:
   description: What should exist.
   type: object
-  required: [partial, expectations]
+  required: [partial, total, expectations]
   properties:
-    partial: {type: boolean, description: Expectations or live clients may be missing.}
+    partial: {type: boolean, description: 'Expectations or live clients may be missing, so `met` may be false although all is well.'}
+    total: {type: integer, description: 'How many match, whatever the limit.'}
     expectations: {type: array, items: {$ref: '#/Expectation'}, description: Sorted by id.}
 
 Expectation:
@@ -467,7 +475,7 @@ Expectation:
       type: integer
       format: int64
       description: The clients that have given a sign of life and are neither DEAD nor LEFT. A group counts no jobs.
-    met: {type: boolean, description: Enough live clients were counted and no controller reports a fault.}
+    met: {type: boolean, description: 'Enough live clients were counted, a single one does not keep failing or restarting, and no controller reports a fault.'}
     source: {type: string, enum: [api, settings], description: Where it was declared.}
     kind: {type: string, enum: [client, group, job, probe], description: What is expected.}
     description: {type: string, description: What its alerts repeat.}
@@ -485,6 +493,10 @@ Expectation:
       type: object
       description: Only for a job. The parameters `cron`, `tz`, `interval`, `grace`, `max-run` and `post-only` that apply.
       additionalProperties: {type: string}
+    defaulted: &defaulted
+      type: array
+      description: The names in `schedule` whose values nobody has chosen, and that follow the schedule. Leave them out when you send it back.
+      items: {type: string}
 
 ExpectReply:
   description: Confirms an expectation.
@@ -494,7 +506,9 @@ ExpectReply:
     id: {type: string, description: A group's id has no final slash.}
     min: {type: integer, description: The group's minimum. 0 for a single client.}
     replacedMin: {type: integer, description: 'The minimum of the group that this client, job or probe has replaced.'}
+    replaced: {type: string, description: 'Describes the expectation that this one has replaced, if they differ and the caller may read it.'}
     schedule: *schedule
+    defaulted: *defaulted
     probe: *probe
     firstResult:
       type: object
@@ -536,11 +550,23 @@ Mute:
   type: object
   required: [id, from, until, reason, author]
   properties:
-    id: {type: string, description: A client's id or a prefix.}
-    from: {$ref: '#/Time', description: When a planned mute begins. 0 if it began when it was set.}
-    until: {$ref: '#/Time', description: When the mute ends.}
-    reason: {type: string, description: 'Why, or empty.'}
-    author: {type: string, description: Who set it.}
+    id: &mutedId {type: string, description: A client's id or a prefix.}
+    from: &mutedFrom {$ref: '#/Time', description: When a planned mute begins. 0 if it began when it was set.}
+    until: &mutedUntil {$ref: '#/Time', description: When the mute ends.}
+    reason: &muteReason {type: string, description: 'Why, or empty.'}
+    author: &mutedBy {type: string, description: Who set it.}
+
+MuteReply:
+  description: Confirms a mute.
+  type: object
+  required: [id, from, until, reason, author]
+  properties:
+    id: *mutedId
+    from: *mutedFrom
+    until: *mutedUntil
+    reason: *muteReason
+    author: *mutedBy
+    replaced: {$ref: '#/Mute', description: 'The earlier mute with this prefix and start, if the caller may read it.'}
 
 Revocations:
   description: The tokens and certificates that no node accepts.
