@@ -6,6 +6,7 @@ import io.phial.core.alert.Incident;
 import io.phial.core.replication.Row;
 import io.phial.node.availability.Availability;
 import io.phial.node.availability.Availability.Downtime;
+import io.phial.node.availability.UnheardServices;
 import io.phial.node.availability.UnknownPeriods;
 import io.phial.node.availability.UptimeRecorder;
 import io.phial.node.config.Expectation;
@@ -48,14 +49,19 @@ public final class AvailabilityQuery {
     <T> Future<T> compute(Callable<T> work);
   }
 
-  /** The availability, and the times in which it is unknown. */
-  public record Answer(Availability availability, UnknownPeriods unknown) {}
+  /**
+   * The availability, and the times in which it is unknown.
+   *
+   * @param isPartial whether a client may count as up although it is UNKNOWN now
+   */
+  public record Answer(Availability availability, UnknownPeriods unknown, boolean isPartial) {}
 
   private final HistoryReader history;
   private final UptimeRecorder uptime;
   private final Expectations expectations;
   private final Predicate<String> isJob;
   private final Worker worker;
+  private volatile UnheardServices.Source unheard = UnheardServices.Source.NONE;
 
   /** Creates it without asking anything. */
   public AvailabilityQuery(
@@ -71,6 +77,11 @@ public final class AvailabilityQuery {
     this.worker = worker;
   }
 
+  /** Sets where to find the verdicts that the history leaves out. */
+  public void unheardFrom(UnheardServices.Source source) {
+    unheard = source;
+  }
+
   /**
    * Returns the availability of some clients.
    *
@@ -80,6 +91,17 @@ public final class AvailabilityQuery {
    */
   public Future<Answer> of(
       IdRanges clients, String group, int minimum, long fromMillis, long toMillis, int parts) {
+    return of(clients, group, minimum, fromMillis, toMillis, parts, unheard);
+  }
+
+  private Future<Answer> of(
+      IdRanges clients,
+      String group,
+      int minimum,
+      long fromMillis,
+      long toMillis,
+      int parts,
+      UnheardServices.Source source) {
     long keptMillis = history.keptSinceMillis(clients);
     List<Row> unwritten = uptime.unwritten();
     // The proof that a node was running comes afterwards.
@@ -87,6 +109,8 @@ public final class AvailabilityQuery {
     var own = history.between(UptimeRecorder.KIND, fromMillis, lastMillis, OWN_ROWS_MAX);
     var timelines = history.timelines(clients, fromMillis, toMillis);
     var minimums = timelines.compose(read -> minimums(group, minimum));
+    var unheardNow =
+        timelines.compose(read -> UnheardServices.find(source, read.keySet(), history));
     Callable<Answer> answer =
         () -> {
           List<Row> rows = new ArrayList<>(own.result());
@@ -95,6 +119,7 @@ public final class AvailabilityQuery {
           var unknown =
               new UnknownPeriods(rows, fromMillis, toMillis, Math.max(keptMillis, readMillis));
           Map<String, Timeline> members = new TreeMap<>(timelines.result());
+          members.replaceAll(unheardNow.result()::addTo);
           if (minimums.result().values().stream().anyMatch(needed -> needed > 0)) {
             // A job does not count for a minimum, so it is no member here either.
             members
@@ -104,9 +129,10 @@ public final class AvailabilityQuery {
           }
           return new Answer(
               Availability.of(members, unknown, fromMillis, toMillis, minimums.result(), parts),
-              unknown);
+              unknown,
+              unheardNow.result().isPartial());
         };
-    return Future.all(own, minimums).compose(read -> worker.compute(answer));
+    return Future.all(own, minimums, unheardNow).compose(read -> worker.compute(answer));
   }
 
   /** Goes back from the present minimum, since each change says what it has replaced. */
@@ -166,7 +192,15 @@ public final class AvailabilityQuery {
     String subject = alert.subject();
     IdRanges clients = isGroup ? IdRanges.ofPrefixes(List.of(subject)) : IdRanges.of(subject);
     long fromMillis = foundMillis - backMillis;
-    return of(clients, isGroup ? subject : "", 0, fromMillis, nowMillis, 0)
+    // An incident measures downtime, which the history has in full, so it waits for no other node.
+    return of(
+            clients,
+            isGroup ? subject : "",
+            0,
+            fromMillis,
+            nowMillis,
+            0,
+            UnheardServices.Source.NONE)
         .compose(answer -> {
           // A downtime may end at the alert's start: during a partition, a node can date the
           // alert from a row that later turns out to be the recovery.
