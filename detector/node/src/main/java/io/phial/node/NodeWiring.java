@@ -53,6 +53,7 @@ import io.phial.node.probe.ProbeScheduler;
 import io.phial.node.query.ClusterQueries;
 import io.phial.node.query.ClusterStatusFeed;
 import io.phial.node.query.ExpectationCounts;
+import io.phial.node.query.UnheardQuery;
 import io.phial.node.replication.ReplicatedStore;
 import io.phial.node.routing.PeerStreamConnections;
 import io.phial.node.routing.Routing;
@@ -235,6 +236,7 @@ final class NodeWiring {
                 return vertx.executeBlocking(work, false);
               }
             });
+    availability.unheardFrom(new UnheardQuery(queries, replicatedStore::epochMillis));
     delivery.notes(expectations::notesOf);
     expectationCounts =
         new ExpectationCounts(expectations, certificates, shards, queries, bus, meters);

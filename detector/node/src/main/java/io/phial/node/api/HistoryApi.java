@@ -129,7 +129,7 @@ public final class HistoryApi {
                                 found.unknown(),
                                 fromMillis,
                                 toMillis,
-                                isPartial))));
+                                isPartial || found.isPartial()))));
   }
 
   /** Waits briefly for the newest rows to reach the disk, and tells whether any may be missing. */
