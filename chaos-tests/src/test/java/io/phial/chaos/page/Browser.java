@@ -32,6 +32,11 @@ final class Browser implements AutoCloseable {
   static final Duration LIMIT = Duration.ofMinutes(4);
   static final int WIDE_PIXELS = 1280;
   static final int NARROW_PIXELS = 380;
+  static final int LAPTOP_PIXELS = 1366;
+
+  /** What a small laptop or a phone leaves of its height. */
+  static final int LOW_PIXELS = 650;
+
   private static final Path SCREENSHOTS = Path.of("target/screenshots");
   private static final int TAB_STOPS_MAX = 300;
 
@@ -92,9 +97,14 @@ final class Browser implements AutoCloseable {
 
   /** Sets the window's width and the color scheme, {@code light} or {@code dark}. */
   void emulate(int widthPixels, String scheme) {
+    emulate(widthPixels, 1000, scheme);
+  }
+
+  void emulate(int widthPixels, int heightPixels, String scheme) {
     driver.executeCdpCommand(
         "Emulation.setDeviceMetricsOverride",
-        Map.of("width", widthPixels, "height", 1000, "deviceScaleFactor", 1, "mobile", false));
+        Map.of(
+            "width", widthPixels, "height", heightPixels, "deviceScaleFactor", 1, "mobile", false));
     driver.executeCdpCommand(
         "Emulation.setEmulatedMedia",
         Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
@@ -194,11 +204,24 @@ final class Browser implements AutoCloseable {
 
   /** Takes screenshots, wide and narrow, light and dark, and returns what is wrong in them. */
   List<String> inspect(String view) throws IOException {
+    return inspect(view, WIDE_PIXELS, 1000, List.of("light", "dark"));
+  }
+
+  /** As {@link #inspect}, on a small laptop and a phone. Then returns to the window's size. */
+  List<String> inspectLow(String view) throws IOException {
+    int width = (int) number("innerWidth");
+    List<String> problems = inspect(view, LAPTOP_PIXELS, LOW_PIXELS, List.of("light"));
+    emulate(width, LOW_PIXELS, "light");
+    return problems;
+  }
+
+  private List<String> inspect(String view, int widePixels, int heightPixels, List<String> schemes)
+      throws IOException {
     List<String> problems = new ArrayList<>();
-    for (int width : List.of(WIDE_PIXELS, NARROW_PIXELS)) {
-      for (String scheme : List.of("light", "dark")) {
+    for (int width : List.of(widePixels, NARROW_PIXELS)) {
+      for (String scheme : schemes) {
         String name = view + "-" + width + "-" + scheme;
-        emulate(width, scheme);
+        emulate(width, heightPixels, scheme);
         screenshot(name);
         accessibilityViolations().forEach(found -> problems.add(name + ": " + found));
         brokenWords().forEach(word -> problems.add(name + " breaks " + word));
@@ -254,10 +277,42 @@ final class Browser implements AutoCloseable {
 
   /** Clicks the first visible match that contains a text, as a mouse would. */
   void click(String selector, String text) throws InterruptedException {
+    find(selector, text).click();
+  }
+
+  /** Clicks the match twice in quick succession. */
+  void doubleClick(String selector, String text) throws InterruptedException {
+    run("arguments[0].scrollIntoView({ block: 'center' })", find(selector, text));
+    new Actions(driver).doubleClick(find(selector, text)).perform();
+  }
+
+  /** Answers the open dialog, which must contain all these texts, and waits until it has gone. */
+  void answer(String button, String... parts) throws InterruptedException {
+    await("dialog", parts);
+    click("dialog button", button);
+    until("no dialog", () -> texts("dialog").isEmpty());
+  }
+
+  /** Waits until the first match lies wholly within the window. */
+  void awaitInView(String selector) throws InterruptedException {
+    String script =
+        """
+        const box = document.querySelector(arguments[0])?.getBoundingClientRect();
+        return Boolean(box && box.height > 0 && box.top >= 0 && box.bottom <= innerHeight);
+        """;
+    until(selector + " within the window", () -> (Boolean) run(script, selector));
+  }
+
+  String valueOf(String name) throws InterruptedException {
+    await("[name=" + name + "]");
+    return (String) run("return document.querySelector(`[name=${arguments[0]}]`).value", name);
+  }
+
+  private WebElement find(String selector, String text) throws InterruptedException {
     await(selector, text);
     String script =
         "return [...document.querySelectorAll(arguments[0])].find((one) => one.checkVisibility() && one.innerText.includes(arguments[1]))";
-    ((WebElement) run(script, selector, text)).click();
+    return (WebElement) run(script, selector, text);
   }
 
   /** Replaces the text of a form's field. */

@@ -194,7 +194,7 @@ class OnCallIT {
               new ProcessBuilder("sh", "-c", cronLine.replace("YOUR_COMMAND", job))
                   .start()
                   .waitFor())
-          .isZero();
+          .isEqualTo(job.contains("exit") ? job.charAt(job.length() - 1) - '0' : 0);
     }
     browser.await("[data-alert]", "shop/www", "answered 502", "The shop's front page", "Runbook");
     browser.await("[data-alert]", "shop/web/", "muted by bob");
@@ -257,6 +257,7 @@ class OnCallIT {
     browser.await("[data-mute]", "Planned mute", "by ada");
     browser.await("[data-alert]", "Open");
     browser.click("[data-mute] button", "Cancel");
+    browser.answer("Cancel the planned mute", "jobs/backup");
     browser.until("no mute", () -> browser.texts("[data-mute]").isEmpty());
 
     browser.click("a", "Change");
@@ -268,7 +269,7 @@ class OnCallIT {
     look("setup");
     browser.click("[data-expectation='shop/www'] a", "Change");
     browser.click("button", "Forget");
-    browser.click("button", "Really forget");
+    browser.answer("Forget", "shop/www");
     browser.await("h2", "2 expectations");
     browser.click("nav a", "Clients");
     browser.await("[data-client-id='shop/www']", "Left", "no longer probed");

@@ -164,6 +164,7 @@ class PageAccessIT {
     browser.await(".banner", "needs the expect right for shop");
 
     browser.tabToAndType("[name=prefix]", "/", Keys.ENTER);
+    browser.answer("Mute it anyway", "covers nothing");
     browser.await("[data-mute='shop/']");
   }
 

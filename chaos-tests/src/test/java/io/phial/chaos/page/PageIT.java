@@ -194,6 +194,8 @@ class PageIT {
     browser.await(alert, "Muted");
     browser.await("h1", "Dead");
     browser.tabToAndType("[data-mute] button", Keys.ENTER);
+    browser.await("dialog", "End the mute of db/main");
+    browser.tabToAndType("dialog .danger", Keys.ENTER);
     browser.await(alert, "Open");
     browser.until("no mute", () -> browser.texts("[data-mute]").isEmpty());
     assertThat(browser.texts("[data-alert]")).hasSize(1);
@@ -242,6 +244,8 @@ class PageIT {
           delete summary.unmet                            | All is well. 1 client is alive.
           summary.unmet = [{ id: 'a', min: 2, live: 1 }]  | Group a has 1 of 2 live members.
           summary.unmet = [{ id: 'a', min: 0, live: 0 }]  | Client a is missing.
+          summary.unmet = [{ id: 'a', min: 0, live: 1 }]  | Client a keeps failing.
+          summary.partial = true; summary.unmet = [{}]    | The counts are not complete yet.
           summary.nodes[0].problems = ['the disk is full'] | Node n1 reports a problem.
           summary.restarting = ['a']                      | Client a keeps restarting.
           summary.alerts = [{ closesAt: 1 }]              | 1 alert is about to close.

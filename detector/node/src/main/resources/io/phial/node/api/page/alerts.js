@@ -1,7 +1,11 @@
 import { change, refusalOf } from "./api.js";
-import { h } from "./dom.js";
+import { ask } from "./dialog.js";
+import { h, reveal } from "./dom.js";
+import { forget } from "./expectation.js";
 import { authorName, incidentLength, moment, plainReason, withQuery } from "./format.js";
-import { button, card, clientLink, notes, subjectLink, verdict, warning } from "./widgets.js";
+import { NAME } from "./forms.js";
+import { hasPrefix } from "./rights.js";
+import { button, card, clientLink, notes, subjectLink, verdict } from "./widgets.js";
 
 const DETAIL_LINES = 5;
 const DURATIONS = ["1h", "2h", "8h", "1d", "7d"];
@@ -10,7 +14,9 @@ const DURATIONS = ["1h", "2h", "8h", "1d", "7d"];
 export class AlertCard {
   /** The prefix that the form opened with, or null while it is closed. */
   #prefix = null;
-  #error;
+  /** What came of the last action, as { text, isError }. */
+  #outcome;
+  #isBusy = false;
 
   constructor(page, id = "") {
     this.page = page;
@@ -21,21 +27,22 @@ export class AlertCard {
     const { id, page } = this;
     const { alerts, mutes, areAlertsPartial } = page.connection.summary;
     const mayBeOld = areAlertsPartial || page.connection.state !== "live";
-    const own = alerts.filter((alert) => namedIn(alert).some((name) => covers(id, name)));
-    const ownMutes = mutes.filter((mute) => covers(id, mute.id) || covers(mute.id, id));
+    const own = alerts.filter((alert) => namedIn(alert).some((name) => hasPrefix(name, id)));
+    const ownMutes = mutes.filter((mute) => hasPrefix(mute.id, id) || hasPrefix(id, mute.id));
     const items = [
       ...own.toSorted((a, b) => rank(a) - rank(b)).map((one) => this.#alert(one)),
       ...ownMutes.map((mute) => this.#mute(mute)),
     ];
-    if (id && !items.length && this.#prefix === null) return null;
+    if (id && !items.length && this.#prefix === null && !this.#outcome) return null;
+    const none = page.rights.mayReadAll ? "No alert is open" : "No alert that you may read is open";
     return card(
       {
-        title: own.length || mayBeOld ? "Alerts" : "No alert is open",
+        title: own.length || mayBeOld ? "Alerts" : none,
         about: mayBeOld && "This list may be out of date.",
         action: !id && this.muteButton(),
       },
       this.#prefix !== null && this.#form(),
-      warning(this.#error),
+      this.#outcome && outcomeText(this.#outcome),
       items.length > 0 && h("ul.alerts", { "aria-label": "Alerts and mutes" }, items),
     );
   }
@@ -44,7 +51,14 @@ export class AlertCard {
   muteButton() {
     const onclick = () => this.#showForm(this.#prefix === null ? this.id : null);
     const toggle = { id: "mute", "aria-expanded": this.#prefix !== null, onclick };
-    return this.page.mayChange && h("button", toggle, "Mute…");
+    const { rights } = this.page;
+    return (this.id ? rights.mayExpect(this.id) : rights.mayExpectSome) && h("button", toggle, "Mute…");
+  }
+
+  /** Forgets a client, which closes its alert. */
+  forgetButton(id) {
+    const task = async () => (await forget(this.page, id)) && `Forgot ${id}.`;
+    return button("Forget…", true, () => this.#run(task));
   }
 
   #alert(alert) {
@@ -61,12 +75,18 @@ export class AlertCard {
     const unmuted = closesAt ? verdict("ALIVE", "Recovered") : open;
     const state = mutedUntil ? verdict("LEFT", "Muted") : unmuted;
     const details = alert.details.trimEnd().split("\n").slice(-DETAIL_LINES).join("\n");
-    const mayMute = this.page.mayChange && !mutedUntil && kind !== "PHIAL" && kind !== "BLIND";
+    const target = subject || "*";
+    const mayChange = kind !== "PHIAL" && kind !== "BLIND" && this.page.rights.mayExpect(target);
+    const mayForget = mayChange && !closesAt && kind === "CLIENT";
     return h(
       "li",
       { key, "data-alert": key },
       h("p", state, subjectLink(kind, subject), h("small.muted", times.filter(Boolean).join(" · "))),
-      mayMute && button("Mute…", true, () => this.#showForm(subject || "*")),
+      h(
+        "div.toolbar",
+        mayChange && !mutedUntil && button("Mute…", true, () => this.#showForm(target)),
+        mayForget && this.forgetButton(subject),
+      ),
       h("div.reason", closesAt ? `Before it recovered: ${reason}` : reason),
       examples.length > 0 && h("p.examples", "For example", examples.map((id) => clientLink(id))),
       members.map((one) => h("p.examples", clientLink(one.id), h("span", plainReason(one.reason)))),
@@ -78,7 +98,13 @@ export class AlertCard {
   #mute({ id, from, until, reason, author }) {
     const isPlanned = from > this.page.connection.summary.at;
     const when = `${isPlanned ? `from ${moment(from)} ` : ""}until ${moment(until)}`;
-    const end = () => this.#send("DELETE", id, { from });
+    const end = async () => {
+      const action = isPlanned ? "Cancel the planned mute" : "End the mute";
+      const details = [`It was set by ${authorName(author)}, and lasts ${when}.`, reason && `The reason: ${reason}`];
+      if (!(await ask(`${action} of ${id}?`, details, action))) return null;
+      await change("DELETE", mutePath(id, { from }));
+      return `${isPlanned ? "Cancelled the planned" : "Ended the"} mute of ${id}.`;
+    };
     return h(
       "li",
       { key: `mute ${id} ${from}`, "data-mute": id },
@@ -88,7 +114,7 @@ export class AlertCard {
         h("span.id", id),
         h("small.muted.reason", `by ${authorName(author)}, ${when}`),
       ),
-      this.page.mayChange && button(isPlanned ? "Cancel" : "Unmute", true, end),
+      this.page.rights.mayExpect(id) && button(isPlanned ? "Cancel…" : "Unmute…", true, () => this.#run(end)),
       reason && h("div.reason", reason),
     );
   }
@@ -97,9 +123,9 @@ export class AlertCard {
     const onsubmit = (event) => {
       event.preventDefault();
       const { prefix, from, ...query } = Object.fromEntries(new FormData(event.target));
-      this.#send("PUT", prefix.trim(), { ...query, from: from && Date.parse(from) });
+      this.#run(() => this.#addMute(prefix.trim(), { ...query, from: from ? Date.parse(from) : 0 }));
     };
-    const prefix = { name: "prefix", value: this.#prefix, required: true, autocapitalize: "off" };
+    const prefix = { name: "prefix", value: this.#prefix, ...NAME, autocapitalize: "off" };
     return h(
       "form.toolbar.mute",
       { key: this.#prefix, onsubmit },
@@ -113,36 +139,61 @@ export class AlertCard {
 
   #showForm(prefix) {
     this.#prefix = prefix;
-    this.#error = null;
-    // What has the focus would stay on the page.
-    document.getElementById("mute")?.focus();
+    this.#outcome = null;
     this.page.redraw();
     document.querySelector("form.mute input")?.focus();
   }
 
-  async #send(method, prefix, query) {
-    try {
-      await change(method, withQuery(`v1/mutes/${encodeURIComponent(prefix)}`, query));
-      this.#showForm(null);
-      this.page.connection.hurry();
-    } catch (error) {
-      this.#error = refusalOf(error);
-      this.page.redraw();
+  async #addMute(prefix, query) {
+    const before = this.page.connection.summary.mutes.find(({ id, from }) => id === prefix && from === query.from);
+    if (before) {
+      const details = [`It was set by ${authorName(before.author)}, and lasts until ${moment(before.until)}.`];
+      if (!(await ask(`Replace the mute of ${prefix}?`, details, "Replace it"))) return null;
+    } else if (await this.#coversNothing(prefix)) {
+      const details = ["No client, expectation or alert has this prefix now. A prefix counts whole parts of an id: shop covers shop/web, but sho does not."];
+      if (!(await ask(`Mute ${prefix}, which covers nothing?`, details, "Mute it anyway"))) return null;
     }
+    const { from, until } = await change("PUT", mutePath(prefix, query));
+    this.#prefix = null;
+    document.getElementById("mute")?.focus({ preventScroll: true });
+    return `${from ? `Will mute ${prefix} from ${moment(from)}` : `Muted ${prefix}`} until ${moment(until)}.`;
+  }
+
+  /** It says so only if it is sure, because a mute is often urgent. */
+  async #coversNothing(prefix) {
+    const { connection, rights } = this.page;
+    const isAlerted = connection.summary.alerts.flatMap(namedIn).some((name) => hasPrefix(name, prefix));
+    if (isAlerted || prefix === "*" || !rights.mayRead(prefix) || !rights.mayExpect(prefix)) return false;
+    const isEmpty = (list) =>
+      connection.get(withQuery(list, { prefix, limit: "0" })).then(({ total, partial }) => !total && !partial, () => false);
+    return (await isEmpty("/v1/expectations")) && isEmpty("/v1/clients");
+  }
+
+  /** The task returns what it has done, or nothing if the user has cancelled. */
+  async #run(task) {
+    if (this.#isBusy) return;
+    this.#isBusy = true;
+    this.#outcome = await task().then(
+      (text) => text && { text },
+      (error) => ({ text: refusalOf(error), isError: true }),
+    );
+    this.#isBusy = false;
+    this.page.connection.hurry();
+    this.page.redraw();
+    reveal("[data-outcome]");
   }
 }
+
+const mutePath = (prefix, query) => withQuery(`v1/mutes/${encodeURIComponent(prefix)}`, query);
+
+const outcomeText = ({ text, isError }) =>
+  h(isError ? "p.banner.reason" : "p.banner.calm.reason", { role: isError ? "alert" : "status", "data-outcome": "" }, text);
 
 const namedIn = ({ subject, examples, members }) => [
   subject,
   ...examples,
   ...members.map(({ id }) => id),
 ];
-
-/** Whether a prefix, or the id of a client, covers a name. */
-function covers(prefix, name) {
-  const start = prefix.replace(/\*$|(?<=[^-/_.:*])$/, (star) => (star ? "" : "/"));
-  return name === prefix || name.startsWith(start);
-}
 
 /** What is wrong now comes first, then warnings, then what is muted, then what has recovered. */
 const rank = ({ closesAt, mutedUntil, warning }) => (closesAt ? 3 : mutedUntil ? 2 : Number(warning));

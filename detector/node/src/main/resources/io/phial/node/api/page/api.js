@@ -25,7 +25,7 @@ async function request(method, url, signals, ownHeaders, body) {
   if (response.ok) return response;
   const problem = await response.json().catch(() => ({}));
   const error = new Error(problem.detail ?? `${url} answered with status ${response.status}`);
-  throw Object.assign(error, { status: response.status });
+  throw Object.assign(error, { status: response.status, takenBy: problem.takenBy });
 }
 
 /** Reads a JSON document. If the server refuses, the error has its `status`. */

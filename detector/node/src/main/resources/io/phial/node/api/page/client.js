@@ -2,12 +2,12 @@ import { AlertCard } from "./alerts.js";
 import { Poller } from "./api.js";
 import { stateOf } from "./clients.js";
 import { element, h } from "./dom.js";
+import { describe, editLink, isOwn } from "./expectation.js";
 import { duration, moment, number, percent, phi, plainReason, withQuery } from "./format.js";
 import { incidentsCard } from "./incidents.js";
 import { availabilityCard } from "./past.js";
 import { PhiChart } from "./phi-chart.js";
 import { runCards } from "./runs.js";
-import { describe, editLink } from "./setup.js";
 import {
   card,
   choice,
@@ -18,6 +18,7 @@ import {
   nodeLink,
   notes,
   PHI_EXPLAINED,
+  unreadable,
   verdict,
   warning,
 } from "./widgets.js";
@@ -49,6 +50,7 @@ export class ClientDetail {
   }
 
   async #load(signal) {
+    if (!this.page.rights.mayRead(this.id)) return;
     const get = (kind) =>
       this.page.connection.get(`/v1/${kind}/${encodeURIComponent(this.id)}`, signal);
     const [client, trace] = await Promise.allSettled([get("clients"), get("traces")]);
@@ -72,7 +74,9 @@ export class ClientDetail {
   render() {
     const client = this.#client;
     const { page, id } = this;
+    if (!page.rights.mayRead(id)) return unreadable(id);
     const expected = page.past.expectation(id);
+    const mayForget = expected ? isOwn(page, expected) : isRetirable(client) && page.rights.mayExpect(id);
     const version = `${client?.verdict} ${client?.since}`;
     const group = id.replace(/\/?[^/]*$/, "");
     const head = [
@@ -86,7 +90,7 @@ export class ClientDetail {
           Certificate: expected?.certificateExpiresAt && `valid until ${moment(expected.certificateExpiresAt)}`,
           Group: group && groupLink(group),
         }),
-        h("div.toolbar", editLink(page, expected), this.alerts.muteButton()),
+        h("div.toolbar", editLink(page, expected), this.alerts.muteButton(), mayForget && this.alerts.forgetButton(id)),
       ),
       notes(expected ?? {}),
       warning(this.#error),
@@ -136,6 +140,8 @@ export class ClientDetail {
 }
 
 const cronOf = ({ intervalReason }) => intervalReason?.match(/^cron .*/)?.[0];
+
+const isRetirable = (client) => client?.verdict === "DEAD" || (client?.kind === "job" && client.verdict !== "LEFT");
 
 const isProbed = ({ protocol }) => protocol === "probe";
 

@@ -30,7 +30,7 @@ export class ClientList {
   );
   answer;
   /** The last id of each earlier page. */
-  #cursors = [];
+  #cursors = history.state?.cursors ?? [];
   #isLoading = true;
   #error;
 
@@ -59,6 +59,7 @@ export class ClientList {
   /** Asks again, for the page after these ids. */
   show(cursors, delayMs = 0) {
     this.#cursors = cursors;
+    this.page.remember({ cursors });
     this.#isLoading = true;
     this.poller.restart(delayMs);
     this.page.redraw();
@@ -94,7 +95,7 @@ export class ClientList {
       ),
       shown.length
         ? h("div.client-list.cards", table("Clients", headings, shown))
-        : empty("No client matches."),
+        : empty(cursors.length ? "No more clients." : "No client matches."),
       this.#pauseMs() > 2000 && h("p.footnote", `This list refreshes every ${duration(this.#pauseMs())}.`),
     );
   }

@@ -126,8 +126,8 @@ export class Connection {
     const get = (name) => getJson(`${url}/v1/${name}`, signal, SUMMARY_MS_MAX);
     const list = (name) => get(name).catch(() => ({ partial: true, [name]: [] }));
     const answers = await Promise.all([get("summary"), list("alerts"), list("mutes")]);
-    const [summary, { alerts, partial }, { mutes }] = answers;
-    Object.assign(summary, { alerts, mutes, areAlertsPartial: partial });
+    const [summary, { alerts, partial }, { mutes, partial: areMutesPartial }] = answers;
+    Object.assign(summary, { alerts, mutes, areAlertsPartial: partial || areMutesPartial });
     // Seen through a tunnel, a peer's address may belong to something else.
     if (url !== this.urls[0] && this.summary && summary.cluster !== this.summary.cluster) {
       throw new Error(`${url} belongs to another cluster`);

@@ -33,7 +33,15 @@ export const isSelected = (node) =>
   Boolean(selectedRange && !selectedRange.collapsed && selectedRange.intersectsNode(node));
 const isInUse = (node) => node.contains(document.activeElement) || isSelected(node);
 
-/** Makes the parent's children match. What is focused or selected stays until it is released. */
+/** Brings the answer to an action into view, wherever the user has scrolled to. */
+export function reveal(selector) {
+  document.querySelector(selector)?.scrollIntoView({ block: "nearest" });
+}
+
+/**
+ * Makes the parent's children match. What has the focus is not moved, but goes when it is no longer
+ * true. Selected text stays until it is released, and the header says so.
+ */
 export function patch(parent, children) {
   const wanted = new Map();
   children.forEach((child, index) => {
@@ -44,7 +52,7 @@ export function patch(parent, children) {
   for (const node of [...parent.childNodes]) {
     const key = rendered.get(node)?.key ?? node;
     if (wanted.has(key)) present.set(key, node);
-    else if (!isInUse(node)) node.remove();
+    else if (!isSelected(node)) node.remove();
   }
   let cursor = parent.firstChild;
   for (const [key, child] of wanted) {

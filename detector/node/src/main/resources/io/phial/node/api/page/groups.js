@@ -15,6 +15,7 @@ import {
 } from "./widgets.js";
 
 const ROWS = 50;
+const UNMET_MAX = 1000;
 const INDENTS_MAX = 6;
 const TROUBLES = ["DEAD", "SUSPECT", "UNKNOWN"];
 /** Adding up a larger group would keep the database busy. Its own view still tries. */
@@ -42,8 +43,12 @@ export class GroupTree {
     prefixes.sort((a, b) => this.#levels.has(a) - this.#levels.has(b));
     try {
       for (const prefix of prefixes) {
-        const path = withQuery("/v1/groups", { prefix, limit: ROWS });
-        this.#levels.set(prefix, await this.page.connection.get(path, signal));
+        const get = (path, query) => this.page.connection.get(withQuery(path, { prefix, ...query }), signal);
+        const [level, unmet] = await Promise.all([
+          get("/v1/groups", { limit: ROWS }),
+          get("/v1/expectations", { met: "false", limit: UNMET_MAX }),
+        ]);
+        this.#levels.set(prefix, { ...level, unmet, partial: level.partial || unmet.partial });
         this.page.redraw();
       }
       this.#error = null;
@@ -59,9 +64,8 @@ export class GroupTree {
   }
 
   render() {
-    const { summary } = this.page.connection;
     const top = this.#levels.get("");
-    const rows = top ? this.#rows("", 0, unmetOf(summary)) : [];
+    const rows = top ? this.#rows("", 0) : [];
     const isPartial = [...this.#levels.values()].some(({ partial }) => partial);
     return [
       intro("Groups", "The slashes in ids such as shop/web/0 form groups. The worst come first."),
@@ -74,31 +78,34 @@ export class GroupTree {
           h(
             "section.card.group-tree",
             h("h2", count(clientTotal(top.total), "client"), isPartial && ", possibly incomplete"),
-            table("Groups", ["Group", "State", "Live.number.wide", `Last ${this.page.past.period.label}`], rows),
+            table("Groups", ["Group", "State", "Live services.number.wide", `Last ${this.page.past.period.label}`], rows),
             h(
               "p.footnote",
-              "Live clients are alive, suspect, or unknown after a takeover. ",
+              "Live services are alive, suspect, or unknown after a takeover. Jobs are no services. ",
               "In a large cluster, these counts can be a minute old.",
             ),
           ),
     ];
   }
 
-  #bar({ id, leaf, live, clients }) {
-    const { past, connection } = this.page;
+  #bar({ id, leaf, live, clients, score }) {
+    const { past } = this.page;
     if (!id || !clients || clientTotal({ clients }) > BAR_CLIENTS_MAX) return null;
     if (leaf) return smallBar(past.availability({ subject: id }, live));
-    const isShort = !live || Boolean(connection.summary.unmet?.some((group) => group.id === id));
-    return smallBar(past.availability({ prefix: id }, isShort));
+    return smallBar(past.availability({ prefix: id }, !live || Boolean(score)));
   }
 
   /** The rows of one level, and of the open level below it. */
-  #rows(prefix, depth, unmet) {
+  #rows(prefix, depth) {
     const level = this.#levels.get(prefix);
     const indent = (...name) =>
       h("div.branch", Array(Math.min(depth, INDENTS_MAX)).fill(h("span.indent")), ...name);
     if (!level) return [row(`wait ${prefix}`, indent(h("span.muted", "Counting…")), {})];
-    const rows = withUnmet(level.groups, prefix, unmet).flatMap((group) => {
+    const { expectations, total } = level.unmet;
+    // The list is sorted, so it is whole for each group that ends before its last id.
+    const cutAt = expectations.length < total ? expectations.at(-1).id : null;
+    const { groups, moreUnmet } = withUnmet(level.groups, prefix, unmetOf({ unmet: expectations }));
+    const rows = groups.flatMap((group) => {
       const below = `${group.id}/`;
       const isOpen = !group.leaf && this.open.startsWith(below);
       const onclick = () => this.#show(isOpen ? prefix : below);
@@ -106,6 +113,10 @@ export class GroupTree {
         ({ kind, subject, closesAt }) =>
           (kind === "CLIENT" || kind === "MANY") && !closesAt && `${subject}/`.startsWith(below),
       );
+      const doubts = {
+        isPartial: level.unmet.partial,
+        isCut: cutAt !== null && (below > cutAt || cutAt.startsWith(below)),
+      };
       const label = group.id.slice(prefix.length);
       const toggle = { "aria-expanded": isOpen, "aria-label": `Members of ${group.id}`, onclick };
       const name = !group.leaf
@@ -115,10 +126,14 @@ export class GroupTree {
             group.clients ? clientLink(group.id, label || group.id) : groupLink(group.id, label),
           ];
       return [
-        row(`group ${group.id}`, indent(...name), { ...group, isFailing }, this.#bar(group)),
-        ...(isOpen ? this.#rows(below, depth + 1, unmet) : []),
+        row(`group ${group.id}`, indent(...name), { ...group, ...doubts, isFailing }, this.#bar(group)),
+        ...(isOpen ? this.#rows(below, depth + 1) : []),
       ];
     });
+    if (moreUnmet || cutAt) {
+      const setup = h("a", { href: withQuery("#/setup", { search: prefix }) }, "More unmet expectations");
+      rows.push(row(`unmet ${prefix}`, indent(setup), {}));
+    }
     const others = clientTotal(level.rest);
     const href = withQuery("#/clients", { search: prefix });
     const link = h("a", { href }, count(others, "more client"));
@@ -139,20 +154,28 @@ function withUnmet(groups, prefix, unmet) {
     if (id === path) group.score = score;
     else Object.assign(group, { leaf: false, unmetBelow: group.unmetBelow + 1 });
   }
-  return [...[...first.values()].slice(0, ROWS), ...groups.filter(({ id }) => !first.has(id))];
+  const shown = [...first.values()].filter(({ id }, index) => index < ROWS || listed.has(id));
+  return {
+    groups: [...shown, ...groups.filter(({ id }) => !first.has(id))],
+    moreUnmet: shown.length < first.size,
+  };
 }
 
 function row(key, name, group, bar) {
-  const { id, live } = group;
-  return { key, "data-group": id || null, cells: [name, stateOf(group), number(live), bar] };
+  const { id, live, clients } = group;
+  // A service that is ALIVE is always live.
+  const services = live === 0 && clients.ALIVE > 0 ? h("span.muted", "only jobs") : number(live);
+  return { key, "data-group": id || null, cells: [name, stateOf(group), services, bar] };
 }
 
-function stateOf({ leaf, score, unmetBelow, clients, isFailing }) {
-  if (score) return verdict("DEAD", `${score} live`);
-  if (unmetBelow) return verdict("DEAD", `${number(unmetBelow)} unmet`);
+function stateOf({ leaf, score, unmetBelow, clients, isFailing, isPartial, isCut }) {
+  if ((score || unmetBelow) && isPartial) return verdict("UNKNOWN", "May be unmet");
+  if (score) return verdict("DEAD", score);
+  if (unmetBelow) return verdict("DEAD", `${isCut ? "≥ " : ""}${number(unmetBelow)} unmet`);
   if (!clients) return null;
   const trouble = TROUBLES.find((state) => clients[state]);
   if (!trouble && isFailing) return verdict("SUSPECT", "Open alert");
+  if (!trouble && isCut) return verdict("UNKNOWN", "May be unmet");
   if (!trouble) return verdict(clients.ALIVE ? "ALIVE" : "LEFT");
   if (leaf) return verdict(trouble);
   return verdict(trouble, `${number(clients[trouble])} ${trouble.toLowerCase()}`);

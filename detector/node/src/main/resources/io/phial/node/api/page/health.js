@@ -52,14 +52,14 @@ export function findingsOf(summary) {
   return findings.sort((a, b) => (b.verdict === "DEAD") - (a.verdict === "DEAD"));
 }
 
-/** The expectations that are not met, each with a `score` such as "1 of 2" and a `title`. */
+/** The expectations that are not met, each with a `score` such as "1 of 2 live" and a `title`. */
 export function unmetOf({ unmet }) {
   return (unmet ?? []).map(({ id, min, live, management }) => {
     const score = `${number(live)} of ${number(min || 1)}`;
     const title = min ? `Group ${id} has ${score} live members` : `Client ${id} is missing`;
-    return management?.fault
-      ? { id, score: "Failing", title: `${id}: ${management.fault}` }
-      : { id, score, title };
+    if (management?.fault) return { id, score: "Failing", title: `${id}: ${management.fault}` };
+    if (!min && live) return { id, score: "Keeps failing", title: `Client ${id} keeps failing` };
+    return { id, score: `${score} live`, title };
   });
 }
 
@@ -77,7 +77,8 @@ export function headlineOf(summary) {
   }
   const [worst] = findingsOf(summary);
   const dead = summary.nodes.filter(({ state }) => state === "DEAD").length;
-  const unmet = unmetOf(summary);
+  // An incomplete count may lack just the clients that would meet them.
+  const unmet = summary.partial ? [] : unmetOf(summary);
   const many = `${unmet.length}${unmet.length < UNMET_MAX ? "" : " or more"} expectations`;
   const restarting = summary.restarting ?? [];
   const troubles = [

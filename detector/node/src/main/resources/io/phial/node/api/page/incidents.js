@@ -1,8 +1,12 @@
 import { h } from "./dom.js";
-import { authorName, count, incidentLength, moment, plainReason, withQuery } from "./format.js";
+import { authorName, count, incidentLength, moment, plainReason, span, withQuery } from "./format.js";
 import { button, card, empty, intro, searchBox, subjectLink, verdict, warning } from "./widgets.js";
 
 const ROWS = 50;
+/** The API lists only the longest gaps. */
+const GAPS_MAX = 100;
+/** Gaps that are closer together are one, and one that ends this close to the present goes on. */
+const GAP_PAUSE_MS = 2000;
 const KINDS = ["alert", "notice"];
 const ENDINGS = {
   LEFT: "It said goodbye without recovering.",
@@ -17,7 +21,7 @@ const ENDINGS = {
 /** The alerts of a period, each from its beginning to its end. */
 export class Incidents {
   title = "Incidents";
-  #rows = ROWS;
+  #rows = history.state?.rows ?? ROWS;
 
   constructor(page, { search = "" }) {
     this.page = page;
@@ -31,6 +35,7 @@ export class Incidents {
     };
     const onMore = () => {
       this.#rows += ROWS;
+      this.page.remember({ rows: this.#rows });
       this.page.redraw();
     };
     return [
@@ -51,7 +56,7 @@ export class Incidents {
 }
 
 /** Lists the incidents of the chosen period. `of` is { subject } or { prefix }, or empty for all. */
-export function incidentsCard({ past, connection }, { of = {}, rows, search = "", action, onMore }) {
+export function incidentsCard({ past, connection, rights }, { of = {}, rows, search = "", action, onMore }) {
   const covers = ({ subject }) =>
     of.subject ? subject === of.subject : subject.startsWith(of.prefix ?? "");
   const open = connection.summary.alerts.filter(covers);
@@ -67,17 +72,33 @@ export function incidentsCard({ past, connection }, { of = {}, rows, search = ""
     .filter(({ subject, reason, latest = "" }) =>
       `${subject} ${reason} ${latest}`.toLowerCase().includes(search.toLowerCase()),
     );
-  const amount = all.length ? count(all.length, "incident") : "No incident";
+  const isWhole = !value.isCut && !value.partial && value.keptSince <= past.from;
+  const some = `${isWhole ? "" : "At least "}${count(all.length, "incident")}`;
+  const none = isWhole ? "No incident" : "No incident found";
+  const isAllReadable = rights.mayReadAll || rights.mayRead(of.subject ?? of.prefix ?? "");
+  // A notice is about the alert's subject, and is newer than the alert.
+  const whyNoNotice = ({ subject, since }) => {
+    if (!rights.mayRead(subject)) return "You lack the right to see who was told";
+    const isRead = !value.partial && since >= Math.max(value.keptSince, value.readSince);
+    return isRead ? "No receiver was told" : "Who was told is not in this part of the history";
+  };
   return card(
-    { title: `${amount} in the last ${past.period.label}`, action },
+    {
+      title: `${all.length ? some : none} in the last ${past.period.label}`,
+      about: isAllReadable
+        ? (of.subject || of.prefix) && "Without the alerts about a wider group that it belongs to."
+        : "Of those that you may read. Closed alerts about Phial itself, or about many tenants, are not among them.",
+      action,
+    },
     warning(error && `This list may be out of date: ${error}`),
     warning(value.partial && "This node may lack some of the history."),
     warning(value.isCut && "There were more. Choose a shorter period, or open a client or group."),
+    warning(value.areGapsCut && "Phial may have been down more often. Choose a shorter period."),
     warning(value.keptSince > past.from && `The history begins at ${moment(value.keptSince)}.`),
     all.length > 0 &&
       h(
         "ul.alerts",
-        all.slice(0, rows).map((one) => row(one, connection.summary.at)),
+        all.slice(0, rows).map((one) => row(one, connection.summary.at, whyNoNotice(one))),
       ),
     all.length > rows &&
       (onMore ? button("Show more", true, onMore) : h("p.footnote", `The newest ${rows} are shown.`)),
@@ -89,31 +110,43 @@ async function load(past, of, open) {
   const { from } = past;
   const within = await past.history({ ...of, kind: KINDS, from });
   const begin = Math.min(from, ...[...within.entries, ...open].map(({ since }) => since ?? from));
-  if (begin < from && !within.isCut) {
+  let { isCut } = within;
+  if (begin < from && !isCut) {
     const before = await past.history({ ...of, kind: KINDS, from: begin - 60_000, to: from }, 2);
     within.entries.push(...before.entries);
+    isCut = before.isCut;
   }
-  return { ...within, downtimes: of.subject || of.prefix ? [] : await downtimes(past, from) };
+  const readSince = isCut ? (within.entries.at(-1)?.at ?? Infinity) : 0;
+  return { ...within, readSince, ...(of.subject || of.prefix ? {} : await downtimes(past, from)) };
 }
 
-/** The times without a running node, except for the one before Phial's first start. */
+/**
+ * The times from the stop of the last node until monitoring resumed, except for the one before
+ * Phial's first start. A node that starts is blind for a while.
+ */
 async function downtimes(past, from) {
   // Every subject has the same gaps, and one without verdicts costs the node the least.
-  const { gaps } = await past.connection.get(withQuery("/v1/availability", { subject: "_", from }));
+  const { gaps, to: now } = await past.connection.get(withQuery("/v1/availability", { subject: "_", from }));
   const before = await past.history({ kind: "phial", to: from, limit: 1 }, 1);
-  return gaps
-    .filter(({ cause, from: since, to }) => cause === "DOWN" && to - since >= 1000)
-    .filter((gap) => gap.from > from || before.entries.length > 0)
-    .map(({ from: since, to: until }) => ({
-      episode: `down@${until}`,
-      kind: "DOWN",
-      subject: "Phial",
-      since,
-      until,
-      reason: "no node was running, so nothing was monitored",
-      told: {},
-      muted: {},
-    }));
+  const stretches = [];
+  for (const { cause, from: since, to: until } of gaps.filter(({ cause }) => cause === "DOWN" || cause === "BLIND")) {
+    if (!(since - stretches.at(-1)?.until < GAP_PAUSE_MS)) stretches.push({ since, stoppedMs: 0 });
+    stretches.at(-1).until = until;
+    if (cause === "DOWN") stretches.at(-1).stoppedMs += until - since;
+  }
+  const all = stretches
+    .filter(({ since, stoppedMs }) => stoppedMs >= 1000 && (since > from || before.entries.length > 0))
+    .map(({ since, until, stoppedMs }) => {
+      const isOpen = now - until < GAP_PAUSE_MS;
+      const blindMs = until - since - stoppedMs;
+      const reason =
+        blindMs < 1000
+          ? "no node was running, so nothing was monitored"
+          : `no node was running for ${span(stoppedMs)}, and for ${span(blindMs)} more Phial could not yet tell whether its clients were alive`;
+      const end = isOpen ? { isOpen } : { until };
+      return { episode: `down@${since}`, kind: "DOWN", subject: "Phial", since, ...end, reason, told: {}, muted: {} };
+    });
+  return { downtimes: all, isChanging: all.some(({ isOpen }) => isOpen), areGapsCut: gaps.length >= GAPS_MAX };
 }
 
 /** Makes one incident of each alert's entries, which come newest first. */
@@ -150,7 +183,7 @@ const gist = (reason) =>
     .replace(/^still failing: /, "")
     .replace(/\b(\d[\d.]*(ms|[smhd]))+\b/g, "");
 
-function row(one, now) {
+function row(one, now, whyNoNotice) {
   const { episode, kind, subject, since, until, isOpen, ending, reason, latest, told, muted } = one;
   let state = verdict("UNKNOWN", "End unknown");
   if (isOpen) state = kind === "CERTIFICATE" ? verdict("SUSPECT", "Warning") : verdict("DEAD", "Open");
@@ -168,7 +201,7 @@ function row(one, now) {
     latest && !gist(reason).startsWith(gist(latest)) && h("div.reason", `Later: ${plainReason(latest)}`),
     h(
       "p.notes.muted",
-      h("span", receivers.length ? `Told ${receivers.join(", ")}` : "No receiver was told"),
+      kind !== "DOWN" && h("span", receivers.length ? `Told ${receivers.join(", ")}` : whyNoNotice),
       mutes.length > 0 && h("b.reason", `Muted by ${mutes.join(", ")}`),
     ),
   );

@@ -7,6 +7,7 @@ import { ClientDetail } from "./client.js";
 import { ClientSearch } from "./clients.js";
 import { Connection } from "./connection.js";
 import { h, isSelected, patch } from "./dom.js";
+import { Editor } from "./editor.js";
 import { moment, withQuery } from "./format.js";
 import { GroupDetail } from "./group.js";
 import { GroupTree } from "./groups.js";
@@ -15,6 +16,7 @@ import { Incidents } from "./incidents.js";
 import { Nodes } from "./nodes.js";
 import { Overview } from "./overview.js";
 import { Past } from "./past.js";
+import { Rights } from "./rights.js";
 import { Setup } from "./setup.js";
 import { callerLine, identify, returnToSavedView, signIn } from "./sign-in.js";
 import { Timeline } from "./timeline.js";
@@ -61,12 +63,21 @@ const page = {
   redraw,
   past: new Past(connection, (isUrgent) => (isUrgent ? redraw() : redrawSoon())),
   isOpen: caller.open,
-  mayChange: caller.expect?.length > 0,
-  mayProbe: caller.probe,
+  rights: new Rights(caller),
+  /** Draws a view that has become another, as when a form gives way to its result. */
+  showFromTop() {
+    content.replaceChildren();
+    redraw();
+    focusTop();
+  },
   /** Keeps a view's state in the address, without opening the view anew. */
   setQuery(parameters) {
-    history.replaceState(null, "", withQuery(location.hash.split("?")[0], parameters));
+    history.replaceState(history.state, "", withQuery(location.hash.split("?")[0], parameters));
     redraw();
+  },
+  /** Keeps state that does not belong in a link. `history.state` has it again after Back. */
+  remember(state) {
+    history.replaceState({ ...history.state, ...state }, "");
   },
   /** Calls back with the id and an element to fill whenever the view of a client opens. */
   onClient(listener) {
@@ -111,10 +122,10 @@ function route() {
   view?.close?.();
   const [path, , View, Detail] = TABS.find(([path]) => path === name) ?? TABS[0];
   tab = path;
-  view =
-    Detail && id
-      ? new Detail(page, decode(id))
-      : new View(page, Object.fromEntries(new URLSearchParams(query)));
+  const parameters = Object.fromEntries(new URLSearchParams(query));
+  if (Detail && id) view = new Detail(page, decode(id));
+  else if (View === Setup && (parameters.add || parameters.edit)) view = new Editor(page, parameters);
+  else view = new View(page, parameters);
   document.title = `${view.title} · Phial`;
   content.replaceChildren();
   if (connection.summary) view.poller?.restart();
@@ -212,10 +223,14 @@ function notices() {
   ];
 }
 
-addEventListener("hashchange", () => {
-  route();
+function focusTop() {
   content.focus({ preventScroll: true });
   scrollTo(0, 0);
+}
+
+addEventListener("hashchange", () => {
+  route();
+  focusTop();
 });
 addEventListener("pointerdown", () => (pressedAt = Date.now()));
 addEventListener("pointerup", () => (pressedAt = 0));

@@ -1,5 +1,6 @@
 // Reads the history, and draws how available a client or a group was.
 import { h } from "./dom.js";
+import { lookUp } from "./expectation.js";
 import { availability, count, moment, span, withQuery } from "./format.js";
 import { card, choice, empty, warning } from "./widgets.js";
 
@@ -67,10 +68,10 @@ export class Past {
     const { value: before } = this.#answers.get(key) ?? {};
     const answer = await load().then(
       (value) => ({ value }),
-      ({ message }) => ({ value: before, error: message }),
+      ({ message, status }) => ({ value: before, error: message, isBusy: status === 503 }),
     );
     // A node that has just started may have more to tell in a moment.
-    const freshMs = answer.error || answer.value?.partial ? 3000 : FRESH_MS;
+    const freshMs = answer.error || answer.value?.partial || answer.value?.isChanging ? 3000 : FRESH_MS;
     this.#answers.delete(key);
     this.#answers.set(key, { ...answer, version, freshUntil: Date.now() + freshMs });
     if (this.#answers.size > ANSWERS_MAX) this.#answers.delete(this.#answers.keys().next().value);
@@ -96,11 +97,10 @@ export class Past {
     return { ...all, isCut: Boolean(after) };
   }
 
-  /** Returns the expectation with exactly this id, if there is one. */
+  /** Returns the expectation of a client, if there is one. */
   expectation(id) {
-    const path = withQuery("/v1/expectations", { prefix: id, limit: 1 });
-    const { value } = this.ask(path, () => this.connection.get(path));
-    return value?.expectations.find((one) => one.id === id);
+    const { expectation } = this.ask(`expectation ${id}`, () => lookUp(this.connection, id)).value ?? {};
+    return expectation?.min ? undefined : expectation;
   }
 
   /** Takes { subject } for a client, or { prefix } for a group. */
@@ -147,9 +147,15 @@ const GAPS = {
   PRUNED: "the history does not reach back this far",
 };
 
+function downText(outages, downMs) {
+  if (outages) return `${count(outages, "outage")}, down for ${span(downMs)} in all.`;
+  return downMs ? `No outage, but failed checks count as ${span(downMs)} down.` : "No outage.";
+}
+
 export function availabilityCard(past, of, version, about) {
-  const { value, error } = past.availability(of, version);
+  const { value, error, isBusy } = past.availability(of, version);
   const head = { title: "Availability", action: past.choice(), about };
+  if (!value && isBusy) return card(head, empty("The node is busy. Still adding up…"));
   if (!value) return card(head, empty(error ? `Cannot add it up: ${error}` : "Adding up…"));
   const { downMs, upMs, leftMs, unknownMs, outages, gaps, partial, from } = value;
   const causes = [...new Set(gaps.map(({ cause }) => GAPS[cause]))];
@@ -162,10 +168,9 @@ export function availabilityCard(past, of, version, about) {
       "p.figure",
       h("strong", { "data-availability": "" }, availability(value.availability)),
       " ",
-      upMs + downMs ? `of the ${span(upMs + downMs)} watched in the last ${past.period.label}. ` : "",
-      outages
-        ? `${count(outages, "outage")}, down for ${span(downMs)} in all.`
-        : downMs ? `No outage, but failed checks count as ${span(downMs)} down.` : "No outage.",
+      upMs + downMs
+        ? `of the ${span(upMs + downMs)} watched in the last ${past.period.label}. ${downText(outages, downMs)}`
+        : `It was neither known to be up nor down in the last ${past.period.label}.`,
     ),
     bar(value),
     h("p.axis", h("span", moment(from)), h("span", "now")),

@@ -14,14 +14,15 @@ export function runCards({ past, connection }, id, version) {
   const monthStart = new Date(now.getFullYear(), now.getMonth()).getTime();
   const { value, error } = past.ask(`runs ${id}`, () => load(past, id, monthStart), version);
   if (!value) return [card({ title: "Runs" }, empty(error ?? "Reading the history…"))];
-  const { latest, failed, missed, isCut, partial } = value;
+  const { latest, failed, missed, isCut, partial, keptSince } = value;
   const tally = (label, from) => {
     const [failures, misses] = [failed, missed].map((all) => all.filter(({ at }) => at >= from));
+    const mayLackSome = isCut || keptSince > from;
     return h(
       "p.figure",
-      h("strong", isCut ? "≥ " : "", number(failures.length)),
+      h("strong", mayLackSome ? "≥ " : "", number(failures.length)),
       ` failed ${failures.length === 1 ? "run" : "runs"} ${label}.`,
-      misses.length > 0 && ` It was also overdue ${count(misses.length, "time")}.`,
+      misses.length > 0 && ` It was also overdue ${mayLackSome ? "at least " : ""}${count(misses.length, "time")}.`,
     );
   };
   const shown = failed.filter(({ at }) => at >= Math.min(monthStart, past.from));
@@ -36,7 +37,7 @@ export function runCards({ past, connection }, id, version) {
         tally(`this month (${MONTH.format(now)})`, monthStart),
         tally(`in the last ${past.period.label}`, past.from),
       ),
-      latest.length ? plot(latest.toReversed()) : empty("It has reported no run yet."),
+      latest.length ? plot(latest.toReversed()) : empty(keptSince ? `No run since ${moment(keptSince)}, where the history begins.` : "It has reported no run yet."),
       h("ol.runs", latest.slice(0, ROWS).map(row)),
     ),
     shown.length > 0 &&
@@ -61,6 +62,7 @@ async function load(past, subject, monthStart) {
     missed: deaths.entries.filter(({ evidence }) => evidence === "SILENCE"),
     isCut: failed.isCut || deaths.isCut,
     partial: latest.partial,
+    keptSince: latest.keptSince,
   };
 }
 

@@ -36,6 +36,11 @@ export const notes = ({ description, runbook }) =>
 
 export const nodeLink = (node) => h("a.id", { href: withQuery("#/nodes", { node }) }, node);
 export const empty = (text) => h("p.empty", text);
+/** Stands in for the view of something that the user may not read. Its lists would all be empty. */
+export const unreadable = (id) => [
+  intro(h("span.id", id)),
+  warning(`You lack the right to read ${id}, so this page can tell nothing about it.`),
+];
 export const warning = (text) => text && h("p.banner", text);
 export const intro = (title, ...text) => h("div.intro", h("h1", title), h("p.muted", ...text));
 
@@ -92,13 +97,13 @@ export function searchBox(id, label, value, onInput) {
 }
 
 /** Links that add an expectation, as far as the user may. */
-export function addButtons({ mayChange, mayProbe }) {
+export function addButtons({ rights }) {
   const add = (kind, label) => h("a.button", { href: `#/setup?add=${kind}` }, label);
   return (
-    mayChange &&
+    rights.mayExpectSome &&
     h(
       "div.toolbar",
-      mayProbe && add("probe", "Watch a website or port"),
+      rights.mayProbe && add("probe", "Watch a website or port"),
       add("job", "Watch a cron job"),
       add("group", "Require a minimum of replicas"),
     )
@@ -109,12 +114,12 @@ export function firstClientHelp(page) {
   // Other users of a machine can read curl's arguments, so the token goes through a pipe.
   const curl = page.isOpen ? "curl" : 'echo "Authorization: Bearer $PHIAL_TOKEN" | curl -H @-';
   return card(
-    { title: "No clients yet", about: "A client is a service, device or job that Phial watches." },
+    { title: page.rights.mayReadAll ? "No clients yet" : "No clients that you may read", about: "A client is a service, device or job that Phial watches." },
     h(
       "div.stack",
       addButtons(page),
       h("p.muted", "A program can also send heartbeats. It is dead when these stop:"),
-      h("pre.command", `${curl} -X PUT '${page.connection.url}/v1/clients/web-1/beat?interval=5s'`),
+      h("pre.command", `${curl} -m 10 -X PUT '${page.connection.url}/v1/clients/web-1/beat?interval=5s'`),
     ),
   );
 }
