@@ -107,6 +107,9 @@ class StatementsIT {
       browser.await("[data-client-id='paged/55']");
       page.look(route.startsWith("/clients") ? "clients" : "members");
     }
+    page.open("/timeline");
+    browser.await("[data-event]");
+    page.look("timeline");
   }
 
   @Test
