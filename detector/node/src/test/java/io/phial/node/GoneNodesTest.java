@@ -122,6 +122,7 @@ class GoneNodesTest {
     third.close();
     until("its alert", () -> alerts(second).containsKey("n3"));
 
+    assertThat(RecoveryFixture.status(second, "DELETE", "/v1/expectations/n3")).isEqualTo(401);
     assertThat(phial(second, "forget", "n3")).startsWith("0 node n3 is gone");
     until("its alert to close", () -> !alerts(first).containsKey("n3"));
     untilWhole(first, "n1", "n2");

@@ -73,11 +73,14 @@ public final class ExpectationsApi {
         "forget",
         (request, parameters, rights) -> {
           String id = BeatUrlParameters.id(Objects.requireNonNull(parameters.get("id")));
-          boolean isNode = rights.admin() && nodeRemoval.canDeclare(id);
-          answer(
-              answers,
-              request,
-              isNode ? declareGone(request, id, rights) : forget(request, id, rights));
+          boolean isNode = nodeRemoval.canDeclare(id);
+          if (isNode && rights.admin()) {
+            answer(answers, request, declareGone(request, id, rights));
+          } else if (isNode && rights.equals(Rights.ALL)) {
+            routes.demandAdminToken(request);
+          } else {
+            answer(answers, request, forget(request, id, rights));
+          }
         });
   }
 
@@ -100,7 +103,8 @@ public final class ExpectationsApi {
 
   private Future<Outcome> endAlerts(
       String id, Rights rights, AdminWriter.Author author, boolean removed, boolean retired) {
-    if (!removed && !retired && rights.admin() && nodeRemoval.isLive(id)) {
+    boolean mayMeanNode = rights.admin() || rights.equals(Rights.ALL);
+    if (!removed && !retired && mayMeanNode && nodeRemoval.isLive(id)) {
       return Future.succeededFuture(
           new Outcome(409, "node " + id + " is ALIVE; only a silent node can be declared gone"));
     }

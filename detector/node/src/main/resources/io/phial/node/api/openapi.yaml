@@ -65,7 +65,9 @@ paths:
           schema: *idText
         - name: search
           in: query
-          description: Only ids that contain these characters. The case of the letters A to Z does not matter.
+          description: >-
+            Only ids that contain these characters. The case of the letters A to Z does not matter.
+            Without `local`, this also finds DEAD clients that only the history still knows.
           schema: *idText
       responses:
         '200':
@@ -1217,7 +1219,8 @@ components:
       bearerFormat: JWT
       description: >-
         Grants `beat`, `read` and `expect` for id prefixes, `probe` and `admin`. `read-all` means `read` for
-        `*`. An open node needs no credentials.
+        `*`. An open node needs no credentials, except for the right `admin`. Every node also
+        accepts the token in the file `admin-token` of its data directory, with all rights.
     certificate:
       type: mutualTLS
       description: A client certificate that `tls.client-ca` signed. A token takes precedence.

@@ -85,8 +85,7 @@ Group:
 Client:
   description: A monitored program or device.
   type: object
-  required: [id, kind, verdict, health, failing, reason, phi, transport, intervalMs, silenceMs, beats, lossRate, home,
-    slot]
+  required: [id, kind, verdict, health, failing, reason, phi, intervalMs, silenceMs, beats, lossRate, home, slot]
   properties:
     id: {type: string, description: "The id that the client chose, or `tcp:` and its address."}
     kind: {type: string, enum: [service, job], description: 'A service beats, and a job runs.'}
@@ -103,7 +102,7 @@ Client:
     transport:
       type: string
       enum: [UDP, TCP]
-      description: TCP for any protocol on top of TCP, also HTTP. See `protocol` for which one.
+      description: TCP for any protocol on top of TCP, also HTTP. See `protocol` for which one. Absent only if `former`.
     protocol: {type: string, description: "The protocol of its beats if known, such as `http`."}
     intervalMs:
       type: integer
@@ -128,6 +127,11 @@ Client:
     since: {$ref: '#/Time', description: 'When it got its verdict. A large cluster may not keep that for a healthy client.'}
     evidence: {type: string, description: 'What that verdict rests on, such as SILENCE or REPORTED. Absent if `since` is.'}
     nextRunAt: {$ref: '#/Time', description: 'When a job with a schedule runs next. At an interval, that may be overdue.'}
+    former:
+      type: boolean
+      description: >-
+        True for a DEAD client that only the history still knows. Its `intervalMs`, `beats` and
+        `lossRate` are then 0, and `home` is the node that gave the verdict.
     payloadAgeMs: {type: integer, format: int64, description: The payload's age. Not in lists.}
     machine: {type: string, description: 'The host that it runs on, if it has named one.'}
     address: {type: string, description: 'The host at which its peers can call it, if it has named one.'}

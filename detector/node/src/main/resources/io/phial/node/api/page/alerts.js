@@ -23,11 +23,14 @@ export class AlertCard {
     this.id = id;
   }
 
-  render() {
+  /** If `mayBeGrouped`, the client is failing, and a grouped alert may stand for it without naming it. */
+  render(mayBeGrouped = false) {
     const { id, page } = this;
     const { alerts, mutes, areAlertsPartial } = page.connection.summary;
     const mayBeOld = areAlertsPartial || page.connection.state !== "live";
-    const own = alerts.filter((alert) => namedIn(alert).some((name) => hasPrefix(name, id)));
+    const naming = alerts.filter((alert) => namedIn(alert).some((name) => hasPrefix(name, id)));
+    const grouped = alerts.filter(({ kind, subject }) => mayBeGrouped && kind === "MANY" && id.startsWith(subject));
+    const own = naming.length ? naming : grouped;
     const ownMutes = mutes.filter((mute) => hasPrefix(mute.id, id) || hasPrefix(id, mute.id));
     const items = [
       ...own.toSorted((a, b) => rank(a) - rank(b)).map((one) => this.#alert(one)),
@@ -89,6 +92,7 @@ export class AlertCard {
       ),
       h("div.reason", closesAt ? `Before it recovered: ${reason}` : reason),
       examples.length > 0 && h("p.examples", "For example", examples.map((id) => clientLink(id))),
+      kind === "MANY" && !closesAt && h("p.examples", h("a", { href: deadUnder(subject) }, "List all that are dead")),
       members.map((one) => h("p.examples", clientLink(one.id), h("span", plainReason(one.reason)))),
       details && !closesAt && h("pre", details),
       notes({ ...alert, runbook: alert.runbook?.replace(/^(?=\/)/, this.page.connection.url) }),
@@ -183,6 +187,8 @@ export class AlertCard {
     reveal("[data-outcome]");
   }
 }
+
+const deadUnder = (prefix) => withQuery("#/clients", { prefix, verdict: "DEAD" });
 
 const mutePath = (prefix, query) => withQuery(`v1/mutes/${encodeURIComponent(prefix)}`, query);
 

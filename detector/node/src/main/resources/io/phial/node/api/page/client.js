@@ -28,6 +28,9 @@ const SPANS = [
   [300_000, "5m"],
 ];
 
+const FORMER_EXPLAINED =
+  "Only the history still knows this client, so lists and counts leave it out. It is listed again if it returns.";
+
 /** One client: its state, its past, and then how Phial judges it. */
 export class ClientDetail {
   poller = new Poller((signal) => this.#load(signal));
@@ -55,10 +58,11 @@ export class ClientDetail {
       this.page.connection.get(`/v1/${kind}/${encodeURIComponent(this.id)}`, signal);
     const [client, trace] = await Promise.allSettled([get("clients"), get("traces")]);
     if (signal.aborted) return;
-    const failure = client.reason ?? trace.reason;
+    // A former client has no trace.
+    const failure = client.reason ?? (client.value.former ? null : trace.reason);
     this.#error =
       client.reason?.status === 404
-        ? "No node lists this client now. It has not been heard yet, or is gone."
+        ? "No node lists this client now. It has not been heard yet, has left, or is no longer in the history."
         : failure && `Cannot update this client: ${failure.message}`;
     this.#client = client.value ?? this.#client;
     this.#trace = trace.value ?? this.#trace;
@@ -94,12 +98,13 @@ export class ClientDetail {
       ),
       notes(expected ?? {}),
       warning(this.#error),
-      this.alerts.render(),
+      this.alerts.render(client?.failing && !client.former && !expected),
       ...(client?.kind === "job" ? runCards(page, id, version) : []),
       availabilityCard(page.past, { subject: id }, version),
       incidentsCard(page, { of: { subject: id }, rows: 10 }),
     ];
     if (!client) return [...head, this.slot];
+    if (client.former) return [...head, h("p.footnote", FORMER_EXPLAINED), historyCard(client)];
     const senders = client.duplicateAddresses?.join(" and ");
     return [
       ...head,
@@ -141,7 +146,8 @@ export class ClientDetail {
 
 const cronOf = ({ intervalReason }) => intervalReason?.match(/^cron .*/)?.[0];
 
-const isRetirable = (client) => client?.verdict === "DEAD" || (client?.kind === "job" && client.verdict !== "LEFT");
+const isRetirable = (client) =>
+  client?.verdict === "DEAD" ? !client.former : client?.kind === "job" && client.verdict !== "LEFT";
 
 const isProbed = ({ protocol }) => protocol === "probe";
 

@@ -21,6 +21,7 @@ const TYPING_MS = 250;
 /** A search scans every client, so a large cluster is asked less often. */
 const CLIENTS_PER_PAUSE_MS = 30;
 const VERDICTS = ["ALIVE", "SUSPECT", "DEAD", "LEFT", "UNKNOWN"];
+const ONLY_LISTED = "A client that died a while ago and has no open alert is not listed here. Search for its id.";
 
 /** One page of the clients that match a query of /v1/clients. */
 export class ClientList {
@@ -96,6 +97,7 @@ export class ClientList {
       shown.length
         ? h("div.client-list.cards", table("Clients", headings, shown))
         : empty(cursors.length ? "No more clients." : "No client matches."),
+      this.query.verdict === "DEAD" && !this.query.search && h("p.footnote", ONLY_LISTED),
       this.#pauseMs() > 2000 && h("p.footnote", `This list refreshes every ${duration(this.#pauseMs())}.`),
     );
   }
@@ -105,9 +107,9 @@ export class ClientList {
 export class ClientSearch {
   title = "Clients";
 
-  constructor(page, { search = "", verdict = "" }) {
+  constructor(page, { search = "", verdict = "", prefix = "" }) {
     this.page = page;
-    this.list = new ClientList(page, { search, verdict });
+    this.list = new ClientList(page, { search, verdict, prefix });
     this.poller = this.list.poller;
   }
 
@@ -120,7 +122,8 @@ export class ClientSearch {
     const { page, list } = this;
     const { summary } = page.connection;
     const options = [["", "All"], ...VERDICTS.map((state) => [state, word(state)])];
-    const hasNone = clientTotal(summary) === 0 && !summary.partial && !list.answer?.total;
+    const { search, prefix } = list.query;
+    const hasNone = clientTotal(summary) === 0 && !summary.partial && !list.answer?.total && !search;
     return [
       intro("Clients", "Your services, devices and jobs. Open one to see its past."),
       h(
@@ -130,6 +133,7 @@ export class ClientSearch {
         ),
         choice("Verdict", options, list.query.verdict, (verdict) => this.#show({ verdict })),
         page.past.choice(),
+        prefix && button(`Only ${prefix} ×`, true, () => this.#show({ prefix: "" })),
       ),
       ...(hasNone ? [firstClientHelp(page)] : list.render()),
     ];

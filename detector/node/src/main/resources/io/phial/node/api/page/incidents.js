@@ -69,8 +69,10 @@ export function incidentsCard({ past, connection, rights }, { of = {}, rows, sea
   if (!value) return card({ title: "Incidents" }, empty(error ?? "Reading the history…"));
   const all = join(value.entries, open, value.downtimes)
     .filter(({ until }) => !until || until >= past.from)
-    .filter(({ subject, reason, latest = "" }) =>
-      `${subject} ${reason} ${latest}`.toLowerCase().includes(search.toLowerCase()),
+    .filter(({ kind, subject, reason, latest = "" }) =>
+      `${subject} ${reason} ${latest}`.toLowerCase().includes(search.toLowerCase()) ||
+      // A grouped alert names only a few of its clients.
+      (kind === "MANY" && subject && search.startsWith(subject)),
     );
   const isWhole = !value.isCut && !value.partial && value.keptSince <= past.from;
   const some = `${isWhole ? "" : "At least "}${count(all.length, "incident")}`;

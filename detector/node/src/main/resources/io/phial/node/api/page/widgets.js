@@ -112,14 +112,14 @@ export function addButtons({ rights }) {
 
 export function firstClientHelp(page) {
   // Other users of a machine can read curl's arguments, so the token goes through a pipe.
-  const curl = page.isOpen ? "curl" : 'echo "Authorization: Bearer $PHIAL_TOKEN" | curl -H @-';
+  const curl = page.isOpen ? "curl -m 10" : 'echo "Authorization: Bearer $PHIAL_TOKEN" | curl -m 10 -H @-';
   return card(
     { title: page.rights.mayReadAll ? "No clients yet" : "No clients that you may read", about: "A client is a service, device or job that Phial watches." },
     h(
       "div.stack",
       addButtons(page),
       h("p.muted", "A program can also send heartbeats. It is dead when these stop:"),
-      h("pre.command", `${curl} -m 10 -X PUT '${page.connection.url}/v1/clients/web-1/beat?interval=5s'`),
+      h("pre.command", `${curl} -X PUT '${page.connection.url}/v1/clients/web-1/beat?interval=5s'`),
     ),
   );
 }
