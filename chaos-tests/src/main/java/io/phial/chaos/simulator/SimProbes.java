@@ -63,7 +63,7 @@ final class SimProbes implements ProbeScheduler.Port {
   }
 
   @Override
-  public Future<ProbeResult> call(String tenant, ProbeTarget target, LongConsumer onCertificate) {
+  public Future<ProbeResult> call(String id, ProbeTarget target, LongConsumer onCertificate) {
     SimCheck run = process.run;
     Site site = Objects.requireNonNull(run.history.site(target.url().uri().getPath().substring(1)));
     Outcome outcome = site.call(process.node.index, run.nowMillis(), run.history);

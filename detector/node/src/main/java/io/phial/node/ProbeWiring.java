@@ -8,11 +8,13 @@ import io.phial.node.api.Json;
 import io.phial.node.cluster.NodeBus;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.ProbeTarget;
+import io.phial.node.probe.PinnedAddresses;
 import io.phial.node.probe.ProbeExecutor;
 import io.phial.node.probe.ProbeScheduler;
 import io.phial.node.query.ClusterQueries;
 import io.phial.node.replication.ReplicatedStore;
 import io.phial.node.routing.ReportSink;
+import io.phial.protocol.ClientIds;
 import io.phial.protocol.ProbeResult;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -23,6 +25,7 @@ import java.util.function.LongConsumer;
 /** Wires a {@link ProbeScheduler} to the targets, the other nodes and the owner. Thread-safe. */
 record ProbeWiring(
     ProbeExecutor calls,
+    PinnedAddresses pins,
     NodeBus bus,
     ClusterQueries queries,
     ReplicatedStore replicatedStore,
@@ -51,8 +54,8 @@ record ProbeWiring(
   }
 
   @Override
-  public Future<ProbeResult> call(String tenant, ProbeTarget target, LongConsumer onCertificate) {
-    return calls.call(tenant, target, onCertificate);
+  public Future<ProbeResult> call(String id, ProbeTarget target, LongConsumer onCertificate) {
+    return calls.call(ClientIds.tenant(id), target, pins.of(id, target), onCertificate);
   }
 
   @Override

@@ -34,12 +34,17 @@ public final class LinkLocal {
   private LinkLocal() {}
 
   /** Returns whether an address is one. */
-  public static boolean covers(InetAddress address) {
-    byte[] bytes = address.getAddress();
-    if (bytes.length == 16 && EMBEDDING.contains(HexFormat.of().formatHex(bytes, 0, 12))) {
-      return covers(NetUtil.bytesToIpAddress(bytes, 12, 4));
-    }
+  public static boolean covers(InetAddress written) {
+    InetAddress address = unwrapped(written);
     return address.isLinkLocalAddress() || METADATA.contains(address);
+  }
+
+  /** Returns the IPv4 address that an IPv6 address stands for, or else the address itself. */
+  static InetAddress unwrapped(InetAddress address) {
+    byte[] bytes = address.getAddress();
+    return bytes.length == 16 && EMBEDDING.contains(HexFormat.of().formatHex(bytes, 0, 12))
+        ? InetAddress.ofLiteral(NetUtil.bytesToIpAddress(bytes, 12, 4))
+        : address;
   }
 
   /** Returns whether a host is one as it is written. Resolves no name. */

@@ -34,71 +34,95 @@ final class Dialer {
   /** An address has this long before the next is tried beside it (RFC 8305). */
   private static final long HEAD_START_MILLIS = 200;
 
-  private static final int ADDRESSES_MAX = 32;
+  static final int ADDRESSES_MAX = 32;
   private static final int ATTEMPTS_AT_ONCE_MAX = 3;
 
   private final EventLoop loop;
   private final ChannelFactory<? extends Channel> sockets;
   private final Function<String, CompletableFuture<List<InetAddress>>> names;
   private final ProbeAllowList networks;
+  private final ScopeGuard guard;
   private final Deque<Channel> open = new ArrayDeque<>();
+  private @Nullable InetAddress connected;
   private boolean isLookingUp;
   private boolean isOver;
 
   Dialer(
       ContextInternal context,
       Function<String, CompletableFuture<List<InetAddress>>> names,
-      ProbeAllowList networks) {
+      ProbeAllowList networks,
+      ScopeGuard guard) {
     this.loop = context.nettyEventLoop();
     this.sockets = context.owner().transport().channelFactory(false);
     this.names = names;
     this.networks = networks;
+    this.guard = guard;
   }
 
   /** Connects to a host. It checks the very addresses that it uses, so DNS cannot get past it. */
   Future<Channel> connect(Url url) {
     return lookUp(url)
         .compose(all -> {
+          guard.onResolved(all);
           List<InetAddress> allowed =
-              all.stream().filter(one -> networks.refusal(one) == null).toList();
+              all.stream().filter(one -> refusal(one) == null).limit(ADDRESSES_MAX).toList();
           return allowed.isEmpty()
-              ? ProbeFailure.failWithBadAnswer(firstRefusal(all))
+              ? Future.failedFuture(refusal(all.getFirst()))
               : new Race(allowed, url.usedPort()).start();
+        })
+        .map(channel -> {
+          guard.onConnected(url, List.of(Objects.requireNonNull(connected)));
+          return channel;
         });
   }
 
-  private String firstRefusal(List<InetAddress> all) {
-    return all.stream()
-        .flatMap(one -> Stream.ofNullable(networks.refusal(one)))
-        .findFirst()
-        .orElse("");
-  }
-
-  /** Connects to a proxy, unless the URL that it is to call is forbidden. */
-  Future<Channel> connectToProxy(Url proxy, Url url, long timeoutMillis) {
-    return refusal(url, timeoutMillis / 3)
-        .compose(refusal ->
-            !refusal.isEmpty()
-                ? ProbeFailure.failWithBadAnswer(refusal)
-                : lookUp(proxy)
-                    .compose(all -> new Race(all, proxy.usedPort()).start())
-                    .recover(Dialer::blameProxy));
+  private @Nullable ProbeFailure refusal(InetAddress address) {
+    String unlisted = networks.refusal(address);
+    return unlisted == null
+        ? guard.refusal(address)
+        : new ProbeFailure(Outcome.BAD_ANSWER, unlisted);
   }
 
   /**
-   * The proxy resolves the name itself. Where this node can do so too, it checks the answer. If the
-   * networks are listed, it must.
+   * Connects to a proxy, unless the URL that it is to call is forbidden. The proxy resolves the
+   * name itself. Where this node can do so too, it checks every address of the answer.
    */
-  private Future<String> refusal(Url url, long waitMillis) {
+  Future<Channel> connectToProxy(Url proxy, Url url, long timeoutMillis) {
     String asWritten = networks.refusal(url.bareHost());
-    boolean isListed = !networks.networks().isEmpty();
-    if (asWritten != null || (networks.allowsLinkLocal() && !isListed)) {
-      return Future.succeededFuture(Objects.requireNonNullElse(asWritten, ""));
+    if (asWritten != null) {
+      return ProbeFailure.failWithBadAnswer(asWritten);
     }
-    return onLoop(names.apply(url.bareHost()).copy().orTimeout(waitMillis, TimeUnit.MILLISECONDS))
-        .map(this::firstRefusal)
-        .otherwise(
-            isListed ? "this node cannot look the name up, so " + ProbeAllowList.OUTSIDE : "");
+    return addressesAtProxy(url.bareHost(), timeoutMillis / 3)
+        .compose(all -> {
+          ProbeFailure refusal = all.isEmpty() ? refusalOfUnresolved(url) : refusalOfAny(all);
+          if (refusal != null) {
+            return Future.failedFuture(refusal);
+          }
+          guard.onConnected(url, all);
+          return lookUp(proxy)
+              .compose(own -> new Race(own, proxy.usedPort()).start())
+              .recover(Dialer::blameProxy);
+        });
+  }
+
+  /** Returns none if this node cannot tell. It reads 012.0.0.1 as decimal, and a proxy as octal. */
+  private Future<List<InetAddress>> addressesAtProxy(String host, long waitMillis) {
+    return host.matches("(\\d+\\.)*0\\d[\\d.]*")
+        ? Future.succeededFuture(List.of())
+        : onLoop(names.apply(host).copy().orTimeout(waitMillis, TimeUnit.MILLISECONDS))
+            .otherwise(List.of());
+  }
+
+  private @Nullable ProbeFailure refusalOfAny(List<InetAddress> all) {
+    guard.onResolved(all);
+    return all.stream().flatMap(one -> Stream.ofNullable(refusal(one))).findFirst().orElse(null);
+  }
+
+  private @Nullable ProbeFailure refusalOfUnresolved(Url url) {
+    return networks.networks().isEmpty()
+        ? guard.refusalOfUnresolved(url)
+        : new ProbeFailure(
+            Outcome.BAD_ANSWER, "this node cannot look the name up, so " + ProbeAllowList.OUTSIDE);
   }
 
   private static Future<Channel> blameProxy(Throwable failure) {
@@ -188,6 +212,7 @@ final class Dialer {
       } else if (failure == null) {
         closeAll();
         open.add(channel);
+        connected = address;
         winner.tryComplete(channel);
         return;
       }

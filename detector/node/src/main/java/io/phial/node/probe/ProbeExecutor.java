@@ -5,6 +5,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.phial.common.DurationText;
 import io.phial.node.config.ProbeTarget;
+import io.phial.node.outbound.AddressScope;
 import io.phial.node.outbound.Outbound;
 import io.phial.node.outbound.ProbeAllowList;
 import io.phial.protocol.ProbeResult;
@@ -13,10 +14,12 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
 import java.net.InetAddress;
+import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Executes probes. Each call does its own name lookup, connection and handshake. Thread-safe; a
@@ -28,13 +31,19 @@ public final class ProbeExecutor {
   private final Vertx vertx;
   private final ProbeAllowList networks;
   private final UncachedResolver names;
+  private final AddressScope.Classifier scopes;
 
   /** Creates it without connecting. One instance serves any number of targets. */
   public ProbeExecutor(Vertx vertx, ProbeAllowList networks) {
-    this(vertx, networks, InetAddress::getAllByName);
+    this(vertx, networks, InetAddress::getAllByName, AddressScope::of);
   }
 
-  ProbeExecutor(Vertx vertx, ProbeAllowList networks, UncachedResolver.Resolver resolver) {
+  ProbeExecutor(
+      Vertx vertx,
+      ProbeAllowList networks,
+      UncachedResolver.Resolver resolver,
+      AddressScope.Classifier scopes) {
+    this.scopes = scopes;
     this.vertx = vertx;
     this.networks = networks;
     this.names = new UncachedResolver(resolver);
@@ -45,15 +54,20 @@ public final class ProbeExecutor {
    * The call's connections are closed by then.
    *
    * @param tenant whose share of the name lookups it uses
+   * @param pin see {@link PinnedAddresses#of}
    * @param onCertificate gets the earliest expiry in each verified chain, in Unix milliseconds
    */
-  public Future<ProbeResult> call(String tenant, ProbeTarget target, LongConsumer onCertificate) {
+  public Future<ProbeResult> call(
+      String tenant,
+      ProbeTarget target,
+      UnaryOperator<List<InetAddress>> pin,
+      LongConsumer onCertificate) {
     var context = (ContextInternal) vertx.getOrCreateContext();
     Promise<ProbeResult> result = context.promise();
     try {
       context
           .nettyEventLoop()
-          .execute(() -> run(context, tenant, target, onCertificate).onComplete(result));
+          .execute(() -> run(context, tenant, target, pin, onCertificate).onComplete(result));
     } catch (RejectedExecutionException e) {
       return Future.succeededFuture(
           new ProbeResult(ProbeResult.Outcome.NOT_MADE, "this node is stopping"));
@@ -62,8 +76,14 @@ public final class ProbeExecutor {
   }
 
   private Future<ProbeResult> run(
-      ContextInternal context, String tenant, ProbeTarget target, LongConsumer onCertificate) {
-    var dialer = new Dialer(context, host -> names.resolve(host, tenant), networks);
+      ContextInternal context,
+      String tenant,
+      ProbeTarget target,
+      UnaryOperator<List<InetAddress>> pin,
+      LongConsumer onCertificate) {
+    var dialer =
+        new Dialer(
+            context, host -> names.resolve(host, tenant), networks, new ScopeGuard(scopes, pin));
     var visit = new HttpProbe(target, dialer, Outbound.of(vertx), onCertificate);
     Supplier<Future<Void>> work =
         switch (target.kind()) {

@@ -79,8 +79,8 @@ public final class ProbeScheduler {
 
   /** The targets, the other nodes and the owner. No method may block. */
   public interface Port {
-    /** Calls a target, and passes on the expiry of each certificate in Unix milliseconds. */
-    Future<ProbeResult> call(String tenant, ProbeTarget target, LongConsumer onCertificate);
+    /** Calls an id's target, and passes on the expiry of each certificate in Unix milliseconds. */
+    Future<ProbeResult> call(String id, ProbeTarget target, LongConsumer onCertificate);
 
     /** Returns the other nodes that are likely to answer. */
     List<String> peers();
@@ -211,9 +211,7 @@ public final class ProbeScheduler {
   private Future<ProbeResult> call(String id, ProbeTarget target) {
     List<Long> ends = Collections.synchronizedList(new ArrayList<>());
     var stalls = new StallWatch(target.timeout().toMillis());
-    return onLoop(
-            Future.succeededFuture()
-                .compose(start -> port.call(ClientIds.tenant(id), target, ends::add)))
+    return onLoop(Future.succeededFuture().compose(start -> port.call(id, target, ends::add)))
         .otherwise(defect -> new ProbeResult(Outcome.NOT_MADE, "internal error: " + defect))
         .map(result -> {
           boolean hasStalled = stalls.end() > target.timeout().toNanos() / 4;

@@ -37,7 +37,8 @@ class GrpcHealthClientTest {
 
   private ProbeResult check(int port, String timeout) throws Exception {
     var options = Map.of("url", "grpc://127.0.0.1:" + port, "interval", "1m", "timeout", timeout);
-    return Await.completed(calls.call("", Expectation.of("app", options).probe(), end -> {}));
+    return Await.completed(
+        calls.call("", Expectation.of("app", options).probe(), first -> first, end -> {}));
   }
 
   // Simulates power loss after one response: the connection stays open but silent.

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.phial.node.Program;
 import io.phial.node.config.Expectation;
+import io.phial.node.outbound.AddressScope;
 import io.phial.node.outbound.ProbeAllowList;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -54,7 +55,9 @@ class NotMadeTest {
   public static void main(String[] arguments) throws Exception {
     boolean isNative = Boolean.parseBoolean(arguments[0]);
     Vertx vertx = Vertx.vertx(new VertxOptions().setPreferNativeTransport(isNative));
-    var calls = new ProbeExecutor(vertx, new ProbeAllowList(false, List.of()), NotMadeTest::lookUp);
+    var calls =
+        new ProbeExecutor(
+            vertx, new ProbeAllowList(false, List.of()), NotMadeTest::lookUp, AddressScope::of);
     try {
       ip("link set lo up");
       call(calls, "no route", "10.9.0.1");
@@ -93,7 +96,8 @@ class NotMadeTest {
 
   private static void call(ProbeExecutor calls, String what, String host) {
     var options = Map.of("url", "http://" + host + ":1", "interval", "1m", "timeout", "1m");
-    var result = calls.call("", Expectation.of("site", options).probe(), end -> {}).await();
+    var result =
+        calls.call("", Expectation.of("site", options).probe(), first -> first, end -> {}).await();
     System.out.println(what + ": " + result.outcome());
   }
 

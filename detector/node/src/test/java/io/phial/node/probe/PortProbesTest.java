@@ -102,7 +102,7 @@ class PortProbesTest {
   private ProbeResult call(Expectation target) throws Exception {
     return Await.completed(
         new ProbeExecutor(vertx, new ProbeAllowList(false, List.of()))
-            .call("", target.probe(), end -> {}));
+            .call("", target.probe(), first -> first, end -> {}));
   }
 
   private Expectation target(String idAndScheme, Consumer<NetSocket> server) throws Exception {

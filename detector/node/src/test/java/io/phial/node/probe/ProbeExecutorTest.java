@@ -13,6 +13,7 @@ import io.phial.node.config.Expectation;
 import io.phial.node.config.OutboundSettings;
 import io.phial.node.config.Url;
 import io.phial.node.ingress.Await;
+import io.phial.node.outbound.AddressScope;
 import io.phial.node.outbound.LinkLocal;
 import io.phial.node.outbound.Outbound;
 import io.phial.node.outbound.ProbeAllowList;
@@ -41,7 +42,8 @@ class ProbeExecutorTest {
   private final Vertx vertx = Vertx.vertx();
   private final RawServers servers = new RawServers();
   private ProbeExecutor calls =
-      new ProbeExecutor(vertx, new ProbeAllowList(false, List.of()), this::lookUp);
+      new ProbeExecutor(
+          vertx, new ProbeAllowList(false, List.of()), this::lookUp, AddressScope::of);
   private final CompletableFuture<Void> over = new CompletableFuture<>();
   private final List<Long> certificateEnds = new CopyOnWriteArrayList<>();
   private final List<String> requests = new CopyOnWriteArrayList<>();
@@ -70,7 +72,8 @@ class ProbeExecutorTest {
     for (int i = 0; i < options.length; i += 2) {
       all.put(options[i], options[i + 1]);
     }
-    return calls.call("", Expectation.of("site", all).probe(), certificateEnds::add);
+    return calls.call(
+        "", Expectation.of("site", all).probe(), first -> first, certificateEnds::add);
   }
 
   private ProbeResult call(String url, String... options) {
@@ -176,7 +179,8 @@ class ProbeExecutorTest {
     Url proxy = Url.parse("http://127.0.0.1:" + servers.tunnelling(requests::add));
     Outbound.of(vertx).configure(new OutboundSettings(proxy, proxy, List.of("shop.test"), ""));
     var only = List.of(new IpSubnetFilterRule("127.0.0.1/32", IpFilterRuleType.ACCEPT));
-    calls = new ProbeExecutor(vertx, new ProbeAllowList(true, only), this::lookUp);
+    calls =
+        new ProbeExecutor(vertx, new ProbeAllowList(true, only), this::lookUp, AddressScope::of);
 
     assertThat(call(site(status(200, "Server: x")))).isEqualTo(ProbeResult.PASSED);
     for (String host : List.of("moved.test", "127.0.0.2", "[::1]")) {

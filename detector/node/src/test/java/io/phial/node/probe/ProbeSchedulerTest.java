@@ -340,7 +340,7 @@ class ProbeSchedulerTest implements Loop, ProbeScheduler.Port {
   }
 
   @Override
-  public Future<ProbeResult> call(String tenant, ProbeTarget target, LongConsumer onCertificate) {
+  public Future<ProbeResult> call(String id, ProbeTarget target, LongConsumer onCertificate) {
     boolean isLost = random.nextDouble() < ownLoss;
     onCertificate.accept(7);
     if (this.target != null) {

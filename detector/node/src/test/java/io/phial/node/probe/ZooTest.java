@@ -7,6 +7,7 @@ import io.phial.node.Program;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.OutboundSettings;
 import io.phial.node.ingress.Await;
+import io.phial.node.outbound.AddressScope;
 import io.phial.node.outbound.Outbound;
 import io.phial.node.outbound.ProbeAllowList;
 import io.phial.node.probe.Zoo.Animal;
@@ -56,7 +57,9 @@ class ZooTest {
     List<Animal> animals = new Zoo(vertx, servers, authority).animals;
     String trusted = authority.trust().toString();
     Outbound.of(vertx).configure(new OutboundSettings(null, null, List.of(), trusted));
-    var calls = new ProbeExecutor(vertx, new ProbeAllowList(false, List.of()), this::lookUp);
+    var calls =
+        new ProbeExecutor(
+            vertx, new ProbeAllowList(false, List.of()), this::lookUp, AddressScope::of);
     Map<String, String> differences = new TreeMap<>();
     var causes = new SoftAssertions();
 
@@ -88,7 +91,8 @@ class ZooTest {
   private static String probe(ProbeExecutor calls, Animal animal) throws Exception {
     Map<String, String> options =
         Map.of("url", animal.url(), "interval", "1m", "timeout", animal.hangs() ? "2s" : "30s");
-    ProbeResult result = calls.call("", Expectation.of("zoo", options).probe(), end -> {}).await();
+    ProbeResult result =
+        calls.call("", Expectation.of("zoo", options).probe(), first -> first, end -> {}).await();
     return result.equals(ProbeResult.PASSED) ? "" : result.outcome() + " " + result.cause();
   }
 
