@@ -48,6 +48,7 @@ import io.phial.node.owner.ArrivalCsvRecorder;
 import io.phial.node.owner.ClientStore;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
+import io.phial.node.probe.PinnedAddresses;
 import io.phial.node.probe.ProbeExecutor;
 import io.phial.node.probe.ProbeScheduler;
 import io.phial.node.query.ClusterQueries;
@@ -106,6 +107,7 @@ final class NodeWiring {
   private final Expectations expectations;
   private final ExpectationCounts expectationCounts;
   private final CertificateExpiries certificates;
+  private final PinnedAddresses pins;
   private final ProbeScheduler probeScheduler;
   private final AvailabilityQuery availability;
   private final AlertService alerts;
@@ -208,9 +210,11 @@ final class NodeWiring {
                             (millis, next) ->
                                 own.later(millis, (same, then) -> next.accept(then))))));
     certificates = new CertificateExpiries(replicatedStore, expectations);
+    pins = new PinnedAddresses(replicatedStore, expectations);
     var probePort =
         new ProbeWiring(
             new ProbeExecutor(vertx, ProbeAllowList.of(config)),
+            pins,
             bus,
             queries,
             replicatedStore,
@@ -280,7 +284,14 @@ final class NodeWiring {
             id -> id.equals(config.node().id()) || gossip.all().ids(PeerState.ALIVE).contains(id),
             alerts::retireNode);
     return new ExpectationsApi(
-        vertx, expectations, goneNodes, expectationCounts::get, routing, config, alerts::retire);
+        vertx,
+        expectations,
+        goneNodes,
+        expectationCounts::get,
+        routing,
+        pins,
+        config,
+        alerts::retire);
   }
 
   /** See {@link ReplicatedStore#epochMillis}. */

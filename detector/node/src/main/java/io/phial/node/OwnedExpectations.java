@@ -8,6 +8,7 @@ import io.phial.node.admin.CertificateExpiries;
 import io.phial.node.admin.Expectations;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.ProbeTarget;
+import io.phial.node.probe.PinnedAddresses;
 import io.phial.node.replication.ReplicatedStore;
 import io.phial.node.routing.ReportSink;
 import io.vertx.core.Future;
@@ -146,6 +147,7 @@ final class OwnedExpectations {
                   if (done.succeeded() && fact.equals(replicatedStore.fact(KIND, id))) {
                     replicatedStore.remove(KIND, id, "");
                     replicatedStore.remove(CertificateExpiries.KIND, id, "");
+                    replicatedStore.remove(PinnedAddresses.KIND, id, "");
                   }
                 }));
   }

@@ -1,5 +1,6 @@
 package io.phial.node.api;
 
+import io.phial.node.probe.PinnedAddresses;
 import io.phial.node.admin.Expectations;
 import io.phial.node.api.ExpectationsApi.Outcome;
 import io.phial.node.auth.Rights;
@@ -70,6 +71,7 @@ final class ExpectEndpoint {
   }
 
   private final Expectations table;
+  private final PinnedAddresses pins;
   private final NodeQueries queries;
   private final HttpResponses answers;
   private final String publicUrl;
@@ -80,10 +82,12 @@ final class ExpectEndpoint {
   ExpectEndpoint(
       Vertx vertx,
       Expectations table,
+      PinnedAddresses pins,
       NodeConfig config,
       NodeQueries queries,
       HttpResponses answers) {
     this.table = table;
+    this.pins = pins;
     this.queries = queries;
     this.answers = answers;
     this.publicUrl = config.publicUrl();
@@ -279,8 +283,9 @@ final class ExpectEndpoint {
     if (probe == null) {
       return Future.succeededFuture();
     }
+    var pin = pins.of(String.valueOf(fields.get("id")), probe);
     return firstCalls
-        .run(rights.tenant(), () -> calls.call(rights.tenant(), probe, certificateEnd -> {}))
+        .run(rights.tenant(), () -> calls.call(rights.tenant(), probe, pin, certificateEnd -> {}))
         .timeout(FIRST_CALL_SECONDS_MAX, TimeUnit.SECONDS)
         .map(result ->
             fields.put(

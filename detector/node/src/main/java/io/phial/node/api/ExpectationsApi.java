@@ -1,5 +1,6 @@
 package io.phial.node.api;
 
+import io.phial.node.probe.PinnedAddresses;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.node.admin.AdminWriter;
@@ -32,6 +33,7 @@ public final class ExpectationsApi {
   private final Supplier<Future<ExpectationsResponse>> counts;
   private final ReportSink reports;
   private final Vertx vertx;
+  private final PinnedAddresses pins;
   private final NodeConfig config;
   private final BiFunction<String, Rights, Future<Boolean>> retireAlerts;
 
@@ -42,6 +44,7 @@ public final class ExpectationsApi {
       NodeRemoval nodeRemoval,
       Supplier<Future<ExpectationsResponse>> counts,
       ReportSink reports,
+      PinnedAddresses pins,
       NodeConfig config,
       BiFunction<String, Rights, Future<Boolean>> retireAlerts) {
     this.retireAlerts = retireAlerts;
@@ -50,6 +53,7 @@ public final class ExpectationsApi {
     this.counts = counts;
     this.reports = reports;
     this.vertx = vertx;
+    this.pins = pins;
     this.config = config;
   }
 
@@ -68,7 +72,7 @@ public final class ExpectationsApi {
                 request,
                 answers.inTurn(lists, request, rights.tenant(), () -> readableBy(rights)),
                 found -> answers.json(request, 200, found.select(parameters))));
-    new ExpectEndpoint(vertx, table, config, queries, answers).addTo(routes);
+    new ExpectEndpoint(vertx, table, pins, config, queries, answers).addTo(routes);
     routes.add(
         "forget",
         (request, parameters, rights) -> {
