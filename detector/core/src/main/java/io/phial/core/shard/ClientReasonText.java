@@ -160,7 +160,7 @@ final class ClientReasonText {
   }
 
   static String accessNodeLost(String node) {
-    return "was connected to node " + node + ", which is gone";
+    return "was connected to node " + node + ", which is gone or has sent it away";
   }
 
   static String takeover(String home) {

@@ -53,7 +53,10 @@ final class UdpSessionEndpoint {
     SocketAddress sender = request.connection().remoteAddress();
     String address = NetUtil.toSocketAddressString(sender.hostAddress(), sender.port());
     if (issuer.isOpen() || request.isSSL() || OriginPolicy.isLoopback(sender.hostAddress())) {
-      answers.later(request, issuer.register(hello, address), outcome -> answer(request, outcome));
+      answers.later(
+          request,
+          issuer.register(hello, address, rights.credential().id()),
+          outcome -> answer(request, outcome));
     } else {
       counters.refused.increment();
       counters.logRefused(hello.id(), address, NEEDS_TLS);
