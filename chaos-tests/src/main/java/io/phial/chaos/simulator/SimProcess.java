@@ -31,6 +31,7 @@ import io.phial.node.eventloop.Loop;
 import io.phial.node.events.EventService;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.ingress.ClientProfiles;
+import io.phial.node.ingress.udp.ClientKeys;
 import io.phial.node.ingress.udp.DatagramHandler;
 import io.phial.node.ingress.udp.SessionIssuer;
 import io.phial.node.ingress.udp.UdpIngress;
@@ -156,7 +157,9 @@ final class SimProcess {
             clients,
             meters);
     var profiles = new ClientProfiles(config, meters, random.split()::nextInt);
-    var issuer = new SessionIssuer(() -> SimShardOutputs.SECRET, true, 0, routing, profiles);
+    var issuer =
+        new SessionIssuer(
+            new ClientKeys(() -> SimShardOutputs.SECRET, 0, () -> true), true, routing, profiles);
     udp = new UdpIngress(new UdpIngressOptions("", 0, 0, 0), issuer, routing, meters);
     DatagramHandler handler = udp.newHandler(loops.get(0));
     datagrams = new SimUdpSocket(this, handler);

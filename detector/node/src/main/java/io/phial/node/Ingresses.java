@@ -4,6 +4,8 @@ import static io.phial.common.Nanos.SECOND;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Endpoint;
+import io.phial.core.placement.View;
+import io.phial.membership.wire.FormatLevels;
 import io.phial.node.api.ExpectationsApi;
 import io.phial.node.api.HttpApi;
 import io.phial.node.auth.Authenticator;
@@ -24,6 +26,7 @@ import io.phial.node.ingress.mqtt.MqttIngress;
 import io.phial.node.ingress.mqtt.MqttIngressOptions;
 import io.phial.node.ingress.tcp.TcpIngress;
 import io.phial.node.ingress.tcp.TcpIngressOptions;
+import io.phial.node.ingress.udp.ClientKeys;
 import io.phial.node.ingress.udp.SessionIssuer;
 import io.phial.node.ingress.udp.UdpIngress;
 import io.phial.node.ingress.udp.UdpIngressOptions;
@@ -122,8 +125,10 @@ final class Ingresses {
             sink,
             profiles,
             meters);
-    SessionIssuer sessions =
-        new SessionIssuer(secrets, authenticator.isOpen(), config.clients().max(), sink, profiles);
+    int ticketsMax = authenticator.isOpen() ? 0 : config.clients().max();
+    var keys = new ClientKeys(secrets, ticketsMax, () -> allNodesReadRevocableKeys(slots.view()));
+    authenticator.onRevoked(id -> keys.revoke(id, System.nanoTime()));
+    var sessions = new SessionIssuer(keys, authenticator.isOpen(), sink, profiles);
     udp = new UdpIngress(udpOptions(), sessions, sink, meters);
     int payloadBytesMax = protocols.payloadBytesMax();
     http = new HttpIngress(vertx, sink, profiles, payloadBytesMax, meters);
@@ -165,6 +170,12 @@ final class Ingresses {
         protocols.broker() == null
             ? null
             : new BrokerConnector(vertx, config, slots, feed, sink, profiles, meters);
+  }
+
+  private static boolean allNodesReadRevocableKeys(@Nullable View view) {
+    return view == null
+        || view.nodes().stream()
+            .allMatch(node -> node.formats().highest() >= FormatLevels.REVOCABLE_KEYS);
   }
 
   /**

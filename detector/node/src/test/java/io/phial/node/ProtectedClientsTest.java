@@ -142,6 +142,71 @@ class ProtectedClientsTest {
     }
   }
 
+  /** Returns a client that has connected with a token of a few seconds. */
+  private static Phial connectBriefly(Phial.Builder builder, String file) throws Exception {
+    Phial phial = builder.tokenFile(write(file, token("shop/", 5_000))).connect();
+    until(
+        "an ack",
+        () -> {
+          write(file, token("shop/", 5_000));
+          return phial.status().registered();
+        });
+    return phial;
+  }
+
+  @Test
+  void shouldCloseAConnectionWhoseTokenHasExpired() throws Exception {
+    try (Phial phial = connectBriefly(client("shop/expired", Transport.TCP, "localhost"), "ends")) {
+      until("a refusal", () -> phial.status().problem().contains("has expired"));
+      untilLast(node, phial.id(), "DEAD");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {200, 2_000})
+  void shouldComeBackWithARenewedTokenWithoutBeingDead(int intervalMillis) throws Exception {
+    String id = "shop/renewed-" + intervalMillis;
+    var builder =
+        client(id, Transport.TCP, "localhost").interval(Duration.ofMillis(intervalMillis));
+    try (Phial phial = connectBriefly(builder, "renewed-beat")) {
+      write("renewed-beat", token("shop/", HOUR_MILLIS));
+      until("a new connection", () -> phial.status().registrations() > 1);
+      untilLast(node, id, "ALIVE");
+      assertThat(NodeFixture.told(node, id)).noneMatch(change -> change.contains("DEAD"));
+    }
+  }
+
+  @Test
+  void shouldEndTheKeyOfARevokedTokenAndKeepItsRenewedClient() throws Exception {
+    String leaked = token("shop/", HOUR_MILLIS);
+    Path file = write("revoked", leaked);
+    Duration interval = Duration.ofSeconds(1);
+    try (Phial thief = client("shop/thief", Transport.UDP, "localhost").token(leaked).connect();
+        Phial owner =
+            client("shop/owner", Transport.UDP, "localhost")
+                .interval(interval)
+                .tokenFile(file)
+                .connect()) {
+      until("acks", () -> thief.status().acknowledged() > 0 && owner.status().acknowledged() > 0);
+      write("revoked", token("shop/", 2 * HOUR_MILLIS));
+      String admin =
+          ISSUER.issue(
+              new Rights(
+                  "a", List.of(), List.of(), true, System.currentTimeMillis() + HOUR_MILLIS));
+
+      assertThat(RecoveryFixture.phialWith(admin, node, "revoke", Rights.Credential.idOf(leaked)))
+          .startsWith("0 ");
+
+      until("the end", 90, () -> NodeFixture.told(node, "shop/thief").toString().contains("DEAD"));
+      long acks = owner.status().acknowledged();
+      until("more acks", () -> owner.status().acknowledged() > acks + 3);
+      assertThat(owner.status().registrations()).isEqualTo(2);
+      assertThat(NodeFixture.told(node, "shop/owner")).noneMatch(change -> change.contains("DEAD"));
+      untilLast(node, "shop/thief", "DEAD");
+      thief.abandon();
+    }
+  }
+
   @Test
   void shouldTakeAFailedCheckOnlyWithTheRightToBeat() throws Exception {
     FailedCheck check = new FailedCheck(FailedCheck.State.FAILED, 0, "never came up: 404");
@@ -204,7 +269,7 @@ class ProtectedClientsTest {
 
   @ParameterizedTest
   @EnumSource(Transport.class)
-  void shouldKeepBeatingWhenTheSupplierFailsAndStopCallingItWhenClosed(Transport transport)
+  void shouldOutlastAFailingSupplierAndStopCallingItWhenClosed(Transport transport)
       throws Exception {
     String id = "shop/supplied-" + transport;
     List<String> warnings = new CopyOnWriteArrayList<>();
@@ -235,6 +300,8 @@ class ProtectedClientsTest {
             late.abandon();
             return isTold;
           });
+      // A datagram client needs no token to go on, but a connection ends with its token.
+      isDown.set(transport == Transport.UDP);
       long acks = phial.status().acknowledged();
       until("more acks", () -> phial.status().acknowledged() > acks + 3);
       isDown.set(false);

@@ -14,7 +14,6 @@ import io.phial.client.Phial;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
 import io.phial.node.config.ConfigOverride;
-import io.phial.testkit.Mqtt;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketException;
@@ -48,7 +47,6 @@ class RevocationTest {
   private static final TokenIssuer STOLEN = TokenIssuer.generate();
   private static final TokenIssuer KEPT = TokenIssuer.generate();
   private static final String CLOSED = "closed";
-  private static final String PING = "\300\0";
   private static final List<String> PROTOCOLS = List.of("http", "tcp", "websocket", "mqtt");
 
   /** What a connection tries after the withdrawal, and a pattern for the reply. */
@@ -118,7 +116,7 @@ class RevocationTest {
     "auth.jwks, replaced", "auth.jwks, emptied", "auth.jwks, deleted",
     "tls.client-ca, replaced", "tls.client-ca, emptied", "tls.client-ca, deleted"
   })
-  void shouldEndAllRightsButTheIdThatAConnectionHas(String setting, String how) throws Exception {
+  void shouldEndAllRightsAndCloseTheirConnections(String setting, String how) throws Exception {
     boolean isKey = setting.equals("auth.jwks");
     Caller thief = isKey ? new Caller(token(STOLEN), null) : new Caller(null, "stolen");
     Caller bystander = isKey ? new Caller(token(KEPT), null) : new Caller(null, "kept");
@@ -191,8 +189,7 @@ class RevocationTest {
     }
     Socket named = thief.connect("tcp");
     assertThat(exchange(named, auth + "HEARTBEAT tcp interval=1m\n", "\n")).isEqualTo("ACK\n");
-    expect("TCP, own id", "^ACK", () -> exchange(named, "HEARTBEAT tcp\n", "\n"));
-    expect("TCP, other id", "^ERR", () -> exchange(named, "HEARTBEAT other\n", "\n"));
+    expect("TCP, own id", "^closed", () -> exchange(named, "", "\n"));
     expect(
         "TCP, resumed session",
         "^ERR|^closed",
@@ -208,7 +205,7 @@ class RevocationTest {
     };
     Socket named = thief.connect("websocket");
     assertThat(thief.request(named, "GET /v1/beat?id=ws&interval=1m", upgrade)).contains(" 101 ");
-    expect("WebSocket, own id", "hi$", () -> exchange(named, "\211\202\0\0\0\0hi", "hi"));
+    expect("WebSocket, own id", "withdrawn$", () -> exchange(named, "", "withdrawn"));
     Socket unused = thief.connect("websocket");
     // A slow machine may pass the limit for a handshake.
     expect(
@@ -220,15 +217,10 @@ class RevocationTest {
   private void openMqtt(Caller thief) throws Exception {
     Socket named = thief.connect("mqtt");
     assertThat(exchange(named, thief.mqttConnect("mqtt"), "\2\0\0")).isEqualTo(" \2\0\0");
-    expect("MQTT, own id", "^\320", () -> exchange(named, PING, "\0"));
-    String publish = text(Mqtt.packet(0x30, Mqtt.string("phial/gone/other")));
-    expect("MQTT, other id", "^\320", () -> exchange(named, publish + PING, "\0"));
-    String subscribe = text(Mqtt.packet(0x82, Mqtt.number(1), Mqtt.string("phial/#"), new byte[1]));
-    expect("MQTT, subscription", "\200$", () -> exchange(named, subscribe, "\200"));
-    expect("MQTT, will", CLOSED, () -> exchange(named, "\0\0", "\n"));
+    expect("MQTT, own id", "^closed", () -> exchange(named, "", "\n"));
     Socket observer = thief.connect("mqtt");
     assertThat(exchange(observer, thief.mqttConnect(""), "\2\0\0")).isEqualTo(" \2\0\0");
-    expect("MQTT, observer", "^closed", () -> exchange(observer, PING, "\0"));
+    expect("MQTT, observer", "^closed", () -> exchange(observer, "", "\n"));
     Socket unused = thief.connect("mqtt");
     expect(
         "MQTT, before CONNECT",

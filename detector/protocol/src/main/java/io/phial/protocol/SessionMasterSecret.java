@@ -11,9 +11,11 @@ import java.util.List;
  * any client datagram without per-client state. Immutable and thread-safe.
  *
  * <p>An open node derives a key from the session. Under access control that would let one client
- * collect the keys of sessions that others get later, so the key comes from a secret hash of the
- * id. A ticket is that hash, masked with a secret hash of the session. It leads to the client's key
- * only together with the session that it was issued for.
+ * collect the keys of sessions that others get later, so the key comes from a <i>holder</i>: 64
+ * bits, of which the upper half is a secret hash of the id. The lower half names the token that
+ * fetched the key, so that a node can refuse a revoked one. A ticket is the holder, masked with a
+ * secret hash of the session. It leads to the client's key only together with the session that it
+ * was issued for.
  */
 public final class SessionMasterSecret {
   /** Length in bytes: {@value}. */
@@ -79,33 +81,60 @@ public final class SessionMasterSecret {
         SipHash.hashShort(k0, k1, bytes | DOMAIN_KEY_HIGH, 5));
   }
 
-  /** The key of a client under access control. */
+  /** The key of the {@linkplain #holder(String) holder that names no token}. */
   public SessionKey keyOfId(String id) {
-    return keyOfHash(hash(id));
+    return keyOfHolder(holder(id));
   }
 
   /** The key of the client that got this session and ticket. For others, a key that nobody has. */
   public SessionKey keyOfTicket(int session, long ticket) {
-    return keyOfHash(ticket ^ mask(session));
+    return keyOfHolder(holderOfTicket(session, ticket));
   }
 
-  /** The ticket that binds a session to a client. */
+  /** The ticket that binds a session to the {@linkplain #holder(String) holder without a token}. */
   public long ticket(String id, int session) {
-    return hash(id) ^ mask(session);
+    return ticket(holder(id), session);
+  }
+
+  /** The ticket that binds a session to a holder. */
+  public long ticket(long holder, int session) {
+    return holder ^ mask(session);
+  }
+
+  /** The reverse of {@link #ticket(long, int)}. */
+  public long holderOfTicket(int session, long ticket) {
+    return ticket ^ mask(session);
   }
 
   /** True if any accepted secret gives this ticket to the id in the array. Does not allocate. */
   public boolean isTicket(long ticket, int session, byte[] id, int from, int length) {
-    boolean valid = ticket == (SipHash.hash(idK0, idK1, id, from, length) ^ mask(session));
+    long hash = SipHash.hash(idK0, idK1, id, from, length);
+    boolean valid = idHashOf(holderOfTicket(session, ticket)) == idHashOf(hash);
     for (int i = 0; !valid && i < others.size(); i++) {
       valid = others.get(i).isTicket(ticket, session, id, from, length);
     }
     return valid;
   }
 
-  private long hash(String id) {
+  /** A holder that names no token: all its bits are the hash. Version 0.3.0 accepts no other. */
+  public long holder(String id) {
     byte[] bytes = id.getBytes(StandardCharsets.UTF_8);
     return SipHash.hash(idK0, idK1, bytes, 0, bytes.length);
+  }
+
+  /** The holder of an id's key that a token has fetched. */
+  public long holder(String id, int tokenHash) {
+    return ((long) idHashOf(holder(id)) << Integer.SIZE) | Integer.toUnsignedLong(tokenHash);
+  }
+
+  /** The half of a holder that depends on the id. */
+  public static int idHashOf(long holder) {
+    return (int) (holder >>> Integer.SIZE);
+  }
+
+  /** The half of a holder that depends on the token. */
+  public static int tokenHashOf(long holder) {
+    return (int) holder;
   }
 
   private long mask(int session) {
@@ -113,10 +142,11 @@ public final class SessionMasterSecret {
     return SipHash.hashShort(k0, k1, bytes | DOMAIN_TICKET, 5);
   }
 
-  private SessionKey keyOfHash(long hash) {
+  /** The key of a client under access control. */
+  public SessionKey keyOfHolder(long holder) {
     return new SessionKey(
-        SipHash.hashLong(k0, k1, hash, DOMAIN_KEY_LOW),
-        SipHash.hashLong(k0, k1, hash, DOMAIN_KEY_HIGH));
+        SipHash.hashLong(k0, k1, holder, DOMAIN_KEY_LOW),
+        SipHash.hashLong(k0, k1, holder, DOMAIN_KEY_HIGH));
   }
 
   /**

@@ -9,7 +9,14 @@ package io.phial.membership.wire;
  */
 public record FormatLevels(int lowest, int highest) {
   /** The levels of this version. Neighbouring releases from 0.3.0 on must have one in common. */
-  public static final FormatLevels SUPPORTED = new FormatLevels(3, 3);
+  public static final FormatLevels SUPPORTED = new FormatLevels(3, 4);
+
+  /**
+   * From this level on, a datagram client's ticket may name its token. Nothing of that is stored,
+   * and a client gets another ticket when it needs one. So it is enough that all nodes read the
+   * level, and the view need not have it.
+   */
+  public static final int REVOCABLE_KEYS = 4;
 
   /** Whether the level is in this range. */
   public boolean reads(int level) {

@@ -1,6 +1,7 @@
 package io.phial.node.ingress;
 
 import io.netty.channel.Channel;
+import io.phial.common.Nanos;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Refused;
@@ -34,6 +35,7 @@ public abstract class ClientConnection extends NettyConnection
   // Null before the client is declared and after its end is reported.
   private ReportSink.@Nullable Connection client;
   private long beatNanos;
+  private boolean hasTimeToReconnect;
 
   /** Wraps a new channel. */
   protected ClientConnection(Channel channel) {
@@ -50,6 +52,18 @@ public abstract class ClientConnection extends NettyConnection
 
   /** Sends the refusal and closes the connection, even if it has already begun to close. */
   protected abstract void onRefused(Refused refusal);
+
+  /** Closes the connection in a way that makes the client come back with its present token. */
+  protected abstract void onDismissed(String why);
+
+  /**
+   * Ends a connection whose rights have ended. That is no sign of a failure, so only the client's
+   * silence counts. A client whose deadline is too close for a new connection gets extra time.
+   */
+  final void dismiss(String why) {
+    reportClosed(hasTimeToReconnect ? Cause.REDIRECTED : Cause.RELEASED);
+    onDismissed(why);
+  }
 
   /** Returns whether the connection stands for a client. */
   protected final boolean hasClient() {
@@ -71,6 +85,7 @@ public abstract class ClientConnection extends NettyConnection
       client = sink.connection(this);
     }
     beatNanos = System.nanoTime();
+    hasTimeToReconnect = spec.intervalNanos() >= Nanos.SECOND;
     var _ = client.declare(spec);
     return true;
   }

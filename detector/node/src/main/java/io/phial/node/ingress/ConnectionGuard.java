@@ -49,8 +49,8 @@ public final class ConnectionGuard {
   private final CallerRateLimits allowances;
   private final int tlsWeight;
 
-  /** The id of the token or certificate that admitted each connection. */
-  private final Map<Channel, String> credentials = new ConcurrentHashMap<>();
+  /** The rights that admitted each connection. */
+  private final Map<Channel, Rights> admitted = new ConcurrentHashMap<>();
 
   /**
    * Creates the guard of an HTTP port. It counts a TLS connection like a plain one.
@@ -99,12 +99,12 @@ public final class ConnectionGuard {
         () -> Math.max(untrustedMax, Math.min(connectionsMax / 4, files.clientsLeft()));
     this.pool =
         new UntrustedConnectionPool(room, Runtime.getRuntime().maxMemory() / 32, expelled, backlog);
-    authenticator.onRevoked(id -> closeAll(credentials, id));
+    authenticator.onRevoked(id -> closeAll(admitted, id));
   }
 
-  private static void closeAll(Map<Channel, String> credentials, String revoked) {
-    credentials.forEach((channel, id) -> {
-      if (id.equals(revoked)) {
+  private static void closeAll(Map<Channel, Rights> admitted, String revoked) {
+    admitted.forEach((channel, rights) -> {
+      if (rights.credential().id().equals(revoked)) {
         var _ = channel.close();
       }
     });
@@ -189,7 +189,7 @@ public final class ConnectionGuard {
 
   /**
    * Decides whether a connection may beat for an id, and trusts it if so. A connection can be
-   * admitted for one id only, and keeps that id when its rights end, unless they are revoked.
+   * admitted for one id only. {@link #whyEnded} tells when it must go.
    *
    * @param id null to ask only for valid credentials, and keep the limits
    * @return null if it may
@@ -200,13 +200,13 @@ public final class ConnectionGuard {
       return isOpen() ? null : Denial.NO_CREDENTIALS;
     }
     // This comes before the check, so that no revocation can slip in between.
-    if (credentials.put(channel, caller.rights.credential().id()) == null) {
-      channel.closeFuture().addListener(closed -> credentials.remove(channel));
+    if (admitted.put(channel, caller.rights) == null) {
+      channel.closeFuture().addListener(closed -> admitted.remove(channel));
     }
     // A TCP client may name its id long after it sent its token.
-    String ended = caller.rights.whyInvalid();
+    String ended = whyEnded(channel);
     if (ended != null) {
-      return new Denial(Denial.Kind.INVALID, "the token or certificate " + ended, 0);
+      return new Denial(Denial.Kind.INVALID, ended, 0);
     }
     if (caller.denial != null || id == null) {
       return caller.denial;
@@ -232,6 +232,13 @@ public final class ConnectionGuard {
       caller.isTrusted = true;
     }
     return overQuota;
+  }
+
+  /** Says why the rights that admitted a connection have ended, or returns null. */
+  @Nullable String whyEnded(Channel channel) {
+    Rights rights = admitted.get(channel);
+    String ended = rights == null ? null : rights.whyInvalid();
+    return ended == null ? null : "the token or certificate " + ended;
   }
 
   /**

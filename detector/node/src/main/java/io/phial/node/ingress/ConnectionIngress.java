@@ -7,6 +7,7 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
+import io.phial.common.Nanos;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.StartException;
@@ -64,6 +65,11 @@ public abstract class ConnectionIngress<
   // reads grow to 4 MiB (tcp(7), tcp_wmem). It doubles this value for its own bookkeeping.
   private static final int SEND_BUFFER_BYTES = 32_768;
 
+  private static final long RIGHTS_CHECK_NANOS = 5 * Nanos.SECOND;
+
+  /** Thousands of clients may share one token, and must not all come back at once. */
+  private static final int DISMISSALS_PER_SECOND = 200;
+
   private final Vertx vertx;
   private final ServerSocketSetup sockets;
   private final IngressCounters counters;
@@ -82,6 +88,7 @@ public abstract class ConnectionIngress<
   private @Nullable Channel plain;
   private @Nullable NetServer secure;
   private boolean closed;
+  private long rightsDueNanos = System.nanoTime();
   private volatile int port;
   private volatile int tlsPort;
 
@@ -330,7 +337,25 @@ public abstract class ConnectionIngress<
       oldest.remove();
       unnamed.expel().run();
     }
+    if (!guard.isOpen() && nowNanos - rightsDueNanos >= 0) {
+      rightsDueNanos = nowNanos + (dismissEnded() ? RIGHTS_CHECK_NANOS : Nanos.SECOND);
+    }
     return rounds.turn(nowNanos) || !unnamedConnections.isEmpty();
+  }
+
+  /** Closes the connections whose rights have ended. Returns false if some may be left. */
+  private boolean dismissEnded() {
+    int dismissed = 0;
+    for (C connection : connections.all()) {
+      String why = connection.isOver() ? null : guard.whyEnded(connection.channel());
+      if (why != null) {
+        connection.dismiss(why);
+        if (++dismissed == DISMISSALS_PER_SECOND) {
+          return false;
+        }
+      }
+    }
+    return true;
   }
 
   /** Whether a new connection is over the limit. Untrusted ones have a limit of their own. */

@@ -162,17 +162,27 @@ class ConnectionRightsTest {
   }
 
   @Test
+  void shouldRefuseAnAnonymousClientWithoutAToken() throws Exception {
+    startTcp();
+
+    for (String beat : List.of("HEARTBEAT", "HEARTBEAT\n", "HEARTBEAT interval=1s\n")) {
+      assertThat(read(open(beat), 200)).contains("ERR unauthorized");
+    }
+    assertThat(sink.calls).isEmpty();
+  }
+
+  @Test
   void shouldLimitAnonymousClients() throws Exception {
     startTcp();
-    Socket flapping = open("HEARTBEAT quiet=1h\n");
+    Socket flapping = open("AUTH shop\nHEARTBEAT quiet=1h\n");
     assertThat(read(flapping, 4)).isEqualTo("ACK\n");
     assertThat(sink.calls).containsExactly("connect anonymous");
-    assertThat(read(send(open("HEARTBEAT"), " shop/1\n"), 200)).contains("ERR unauthorized");
+    assertThat(read(open("AUTH bank\nHEARTBEAT shop/1\n"), 200)).contains("ERR forbidden");
     for (int i = 0; i < 7; i++) {
-      exchange("HEARTBEAT");
+      assertThat(read(open("AUTH shop\nHEARTBEAT"), 3)).isEqualTo("ACK");
     }
 
-    assertThat(exchange("HEARTBEAT")).contains("anonymous quota");
+    assertThat(read(open("AUTH shop\nHEARTBEAT"), 200)).contains("anonymous quota");
     sink.listeners.get(0).recovered();
     assertThat(read(flapping, 200)).contains("anonymous quota");
     assertThat(exchange("AUTH shop\nHEARTBEAT shop/1\n")).isEqualTo("ACK\n");
@@ -181,7 +191,8 @@ class ConnectionRightsTest {
   @Test
   void shouldEvictOnlyUntrustedConnections() throws Exception {
     startTcp();
-    List<Socket> kept = List.of(open("AUTH shop\nHEARTBEAT shop/1\n"), open("HEARTBEAT\n"));
+    List<Socket> kept =
+        List.of(open("AUTH shop\nHEARTBEAT shop/1\n"), open("AUTH shop\nHEARTBEAT\n"));
     for (Socket socket : kept) {
       assertThat(read(socket, 4)).isEqualTo("ACK\n");
     }

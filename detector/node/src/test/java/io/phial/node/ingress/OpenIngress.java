@@ -9,6 +9,7 @@ import io.phial.node.ingress.mqtt.MqttIngress;
 import io.phial.node.ingress.mqtt.MqttIngressOptions;
 import io.phial.node.ingress.tcp.TcpIngress;
 import io.phial.node.ingress.tcp.TcpIngressOptions;
+import io.phial.node.ingress.udp.ClientKeys;
 import io.phial.node.ingress.udp.SessionIssuer;
 import io.phial.node.ingress.udp.UdpIngress;
 import io.phial.node.ingress.udp.UdpIngressOptions;
@@ -56,7 +57,8 @@ public final class OpenIngress {
       SessionMasterSecret secret,
       RecordingSink sink,
       MeterRegistry meters) {
-    var issuer = new SessionIssuer(() -> secret, true, 0, sink, sink.profiles);
+    var issuer =
+        new SessionIssuer(new ClientKeys(() -> secret, 0, () -> true), true, sink, sink.profiles);
     return new UdpIngress(options, issuer, sink, meters);
   }
 }

@@ -9,6 +9,7 @@ import io.phial.Transport;
 import io.phial.client.ConnectionStatusListener;
 import io.phial.client.Phial;
 import io.phial.node.ingress.tcp.TcpIngress;
+import io.phial.node.ingress.udp.ClientKeys;
 import io.phial.node.ingress.udp.SessionIssuer;
 import io.phial.node.ingress.udp.UdpIngress;
 import io.phial.protocol.SessionMasterSecret;
@@ -175,7 +176,9 @@ class SdkIngressTest {
   @Test
   void shouldRegisterAgainWhenTheConfiguredSecretIsReplaced() throws Exception {
     var secret = new AtomicReference<>(SessionMasterSecret.of(new byte[16]));
-    var issuer = new SessionIssuer(secret::get, true, 0, first.sink, first.sink.profiles);
+    var issuer =
+        new SessionIssuer(
+            new ClientKeys(secret::get, 0, () -> true), true, first.sink, first.sink.profiles);
     var udp = new UdpIngress(OpenIngress.udpOptions(0), issuer, first.sink, meters);
     Await.completed(udp.start(List.of(vertx.getOrCreateContext())));
     try (Phial phial =

@@ -114,12 +114,7 @@ final class MqttConnection extends RequestReplyConnection {
     if (packet.decoderResult().isFailure()) {
       onMalformed(packet.decoderResult().cause());
     } else if (parameters != null) {
-      if (!hasClient()
-          && ConnectOutcome.isObserverId(clientId)
-          && admit(ingress.guard(), null) != null) {
-        // An observer has no id that it could keep when its rights end.
-        end(Disconnect.NOT_AUTHORIZED);
-      } else if (chargeMessage()) {
+      if (chargeMessage()) {
         takeOfClient(packet, idleNanos);
       }
     } else if (packet instanceof MqttConnectMessage connect) {
@@ -456,6 +451,12 @@ final class MqttConnection extends RequestReplyConnection {
       send(ConnectOutcome.refusal(refused, isV5()));
       close();
     }
+  }
+
+  /** Clients take "not authorized" for final, and would not come back. */
+  @Override
+  protected void onDismissed(String why) {
+    end(Disconnect.MAXIMUM_CONNECT_TIME);
   }
 
   @Override

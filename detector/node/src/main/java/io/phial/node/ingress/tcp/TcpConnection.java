@@ -253,9 +253,15 @@ final class TcpConnection extends ClientConnection
     reportQuiet(millis);
   }
 
-  /** Checks the right to an id, or the quota for an empty one. Closes the connection if denied. */
+  /**
+   * Checks the right to an id, or the credentials and the quota for an empty one. Closes the
+   * connection if denied.
+   */
   private boolean mayRegister(String id) {
-    Denial denial = id.isEmpty() ? ingress.chargeAnonymous(channel()) : admit(ingress.guard(), id);
+    Denial denial = admit(ingress.guard(), id.isEmpty() ? null : id);
+    if (denial == null && id.isEmpty()) {
+      denial = ingress.chargeAnonymous(channel());
+    }
     if (denial != null) {
       deny(id, denial);
     } else if (!id.isEmpty()) {
@@ -448,6 +454,12 @@ final class TcpConnection extends ClientConnection
   @Override
   protected void onRefused(Refused refusal) {
     write(ByteBufUtil.writeUtf8(alloc(), "ERR " + text(refusal) + "\n"));
+    close();
+  }
+
+  /** Sends no ERR, because clients wait for seconds after one. */
+  @Override
+  protected void onDismissed(String why) {
     close();
   }
 

@@ -8,6 +8,7 @@ import io.phial.core.routing.StallDetector;
 import io.phial.node.datagram.DatagramPort;
 import io.phial.node.eventloop.Loop;
 import io.phial.node.ingress.IngressCounters;
+import io.phial.node.ingress.udp.ClientKeys.Standing;
 import io.phial.node.routing.ReportSink;
 import io.phial.protocol.BeatCodec;
 import io.phial.protocol.CheckResults;
@@ -145,10 +146,9 @@ public final class DatagramHandler implements DatagramPort.Receiver {
       return;
     }
     byte[] inner = Arrays.copyOfRange(data, SessionTickets.HEADER_BYTES, length);
-    if (!issuer.isOpen()
-        && accept(from, BeatCodec.kindOf(inner, inner.length), inner, inner.length, ticket)) {
-      issuer.tickets().put(BeatCodec.session(inner), ticket);
-    } else {
+    BeatCodec.Kind kind = BeatCodec.kindOf(inner, inner.length);
+    if (issuer.isOpen()
+        || !accept(from, kind, inner, inner.length, ticket, /* isCached= */ false)) {
       counters.badMac.increment();
       from.answer(SessionTickets.rejection(data));
     }
@@ -156,7 +156,7 @@ public final class DatagramHandler implements DatagramPort.Receiver {
 
   private void onSession(DatagramPort from, BeatCodec.Kind kind, byte[] data, int length) {
     if (issuer.isOpen()) {
-      if (!accept(from, kind, data, length, SessionTickets.NONE)) {
+      if (!accept(from, kind, data, length, SessionTickets.NONE, /* isCached= */ true)) {
         counters.badMac.increment();
         // Not while starting: the registration would be refused, and the client would back off.
         if (datagrams.canRoute(BeatCodec.session(data))) {
@@ -168,8 +168,9 @@ public final class DatagramHandler implements DatagramPort.Receiver {
     }
     int session = BeatCodec.session(data);
     for (int way = 0; way < TicketCache.WAYS; way++) {
-      long ticket = issuer.tickets().get(session, way);
-      if (ticket != SessionTickets.NONE && accept(from, kind, data, length, ticket)) {
+      long ticket = issuer.keys().ticket(session, way);
+      if (ticket != SessionTickets.NONE
+          && accept(from, kind, data, length, ticket, /* isCached= */ true)) {
         return;
       }
     }
@@ -177,21 +178,34 @@ public final class DatagramHandler implements DatagramPort.Receiver {
     from.answer(SessionTickets.request(data));
   }
 
-  /** Handles the datagram if it is authentic under any secret. Otherwise returns false. */
+  /**
+   * Handles the datagram if it is authentic under any secret. Otherwise returns false.
+   *
+   * @param isCached false if the ticket came with the datagram, and so may be a revoked one
+   */
   private boolean accept(
-      DatagramPort from, BeatCodec.Kind kind, byte[] data, int length, long ticket) {
+      DatagramPort from,
+      BeatCodec.Kind kind,
+      byte[] data,
+      int length,
+      long ticket,
+      boolean isCached) {
     int session = BeatCodec.session(data);
     SessionMasterSecret first = issuer.secret();
+    SessionMasterSecret secret = first;
     SessionKey key = key(first, session, ticket);
     int meaning = verify(kind, key, data, length);
     boolean isOldKey = meaning == BAD_MAC;
     for (int i = 0; meaning == BAD_MAC && i < first.others().size(); i++) {
-      key = key(first.others().get(i), session, ticket);
+      secret = first.others().get(i);
+      key = key(secret, session, ticket);
       meaning = verify(kind, key, data, length);
     }
     if (meaning == BAD_MAC) {
       return false;
     }
+    Standing standing =
+        isCached ? Standing.VALID : issuer.keys().admit(secret, session, ticket, loop.nowNanos());
     if (!datagrams.canRoute(session)) {
       counters.unroutable.increment();
       return true;
@@ -199,6 +213,18 @@ public final class DatagramHandler implements DatagramPort.Receiver {
     int counter = BeatCodec.counter(data);
     if (rate != null && !rate.permits(session, ticket, counter, loop.nowNanos())) {
       counters.throttled.increment();
+      return true;
+    }
+    if (standing != Standing.VALID) {
+      boolean isBeat = kind == BeatCodec.Kind.BEAT || kind == BeatCodec.Kind.PAYLOAD_BEAT;
+      if (standing == Standing.IN_GRACE && isBeat) {
+        beats++;
+        datagrams.beat(session, ticket, counter);
+      } else {
+        counters.refused.increment();
+      }
+      // Its hello is then refused, so it fetches a key at once. RENEW_KEY would make it wait.
+      from.answer(BeatCodec.ack(key, session, counter, BeatCodec.REGISTER_AGAIN, 0));
       return true;
     }
     if (kind == BeatCodec.Kind.CHECKS) {

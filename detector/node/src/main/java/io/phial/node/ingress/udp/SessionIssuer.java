@@ -16,18 +16,16 @@ import io.phial.protocol.RegistrationMessage.Refused;
 import io.phial.protocol.RegistrationMessage.Welcome;
 import io.phial.protocol.SessionMasterSecret;
 import io.vertx.core.Future;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Gives sessions and keys to datagram clients that register over UDP or HTTP. Thread-safe. */
 public final class SessionIssuer {
   private static final int RETRY_MILLIS = 500;
 
-  private final Supplier<SessionMasterSecret> secrets;
+  private final ClientKeys keys;
   private final boolean isOpen;
   private final ReportSink sink;
   private final ClientProfiles profiles;
-  private final TicketCache tickets;
 
   /**
    * The answer to a registration.
@@ -41,19 +39,12 @@ public final class SessionIssuer {
    * Creates the issuer.
    *
    * @param isOpen false under access control, which binds keys to ids
-   * @param clientsMax how many clients' tickets to remember
    */
-  public SessionIssuer(
-      Supplier<SessionMasterSecret> secrets,
-      boolean isOpen,
-      int clientsMax,
-      ReportSink sink,
-      ClientProfiles profiles) {
-    this.secrets = secrets;
+  public SessionIssuer(ClientKeys keys, boolean isOpen, ReportSink sink, ClientProfiles profiles) {
+    this.keys = keys;
     this.isOpen = isOpen;
     this.sink = sink;
     this.profiles = profiles;
-    this.tickets = new TicketCache(isOpen ? 0 : clientsMax);
   }
 
   /** True without access control. */
@@ -62,24 +53,25 @@ public final class SessionIssuer {
   }
 
   SessionMasterSecret secret() {
-    return secrets.get();
+    return keys.secret();
   }
 
-  TicketCache tickets() {
-    return tickets;
+  ClientKeys keys() {
+    return keys;
   }
 
   /**
    * Registers a client whose token allows it, with a key from the first secret.
    *
+   * @param credentialId the id that revokes the token or certificate, and with it the key
    * @return the outcome, on any thread
    */
-  public Future<Outcome> register(Hello hello, String address) {
-    return register(hello, address, secret());
+  public Future<Outcome> register(Hello hello, String address, String credentialId) {
+    return register(hello, address, keys.keyFor(hello.id(), credentialId));
   }
 
-  /** Registers a client under the given secret, so an old key never earns a new one. */
-  Future<Outcome> register(Hello hello, String address, SessionMasterSecret secret) {
+  /** Registers a client with the key that it has, so an old key never earns a new one. */
+  Future<Outcome> register(Hello hello, String address, ClientKey key) {
     ClientSpec declared = spec(hello);
     Reply.Refused tooLong = profiles.refuseDatagrams(declared);
     if (tooLong != null) {
@@ -91,7 +83,7 @@ public final class SessionIssuer {
         .map(reply ->
             new Outcome(
                 reply instanceof Reply.Applied applied
-                    ? welcome(hello, spec, applied, secret)
+                    ? welcome(hello, spec, applied, key)
                         .withQuietMillisMax(profiles.quietMillisMax(spec.profile()))
                     : refusal(hello, reply),
                 reply.equals(Reply.Refused.IS_JOB)));
@@ -124,8 +116,8 @@ public final class SessionIssuer {
         : profiled;
   }
 
-  private Welcome welcome(
-      Hello hello, ClientSpec spec, Reply.Applied accepted, SessionMasterSecret secret) {
+  private Welcome welcome(Hello hello, ClientSpec spec, Reply.Applied accepted, ClientKey key) {
+    SessionMasterSecret secret = key.secret();
     int session = accepted.session();
     int chosenMillis = accepted.intervalMillis();
     int millis = chosenMillis > 0 ? chosenMillis : (int) (spec.intervalNanos() / MILLI);
@@ -137,9 +129,8 @@ public final class SessionIssuer {
       return new Welcome(
           hello.nonce(), session, secret.keyOf(session), intervalMillis, firstMillis);
     }
-    long ticket = secret.ticket(hello.id(), session);
-    tickets.put(session, ticket);
-    return new Welcome(
-        hello.nonce(), session, secret.keyOfId(hello.id()), intervalMillis, firstMillis, ticket);
+    long ticket = secret.ticket(key.holder(), session);
+    keys.admit(secret, session, ticket, 0);
+    return new Welcome(hello.nonce(), session, key.key(), intervalMillis, firstMillis, ticket);
   }
 }

@@ -17,6 +17,12 @@ final class TicketCache {
   private static final int ENTRY_BYTES = Integer.BYTES + Long.BYTES;
   private static final int HEAP_DIVISOR = 16;
 
+  /** Selects entries without boxing them. */
+  @FunctionalInterface
+  interface Filter {
+    boolean matches(int session, long ticket);
+  }
+
   private final int[] sessions;
   private final long[] tickets;
 
@@ -45,6 +51,16 @@ final class TicketCache {
     }
     tickets[chosen] = ticket;
     sessions[chosen] = session;
+  }
+
+  /** Forgets the entries that match. Visits the whole cache. */
+  void removeIf(Filter filter) {
+    for (int at = 0; at < sessions.length; at++) {
+      if (sessions[at] != 0 && filter.matches(sessions[at], tickets[at])) {
+        sessions[at] = 0;
+        tickets[at] = SessionTickets.NONE;
+      }
+    }
   }
 
   private int first(int session) {

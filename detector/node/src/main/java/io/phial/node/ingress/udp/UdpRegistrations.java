@@ -28,7 +28,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Registers UDP clients. The client first answers a challenge, and under access control it must
@@ -48,8 +47,8 @@ final class UdpRegistrations {
   /** A client repeats its hello after a second. */
   private static final long GATHER_NANOS_MAX = 200 * MILLI;
 
-  /** A hello, and the secret of its client's key. */
-  private record Request(Hello hello, InetSocketAddress sender, SessionMasterSecret secret) {}
+  /** A hello, and its client's key. */
+  private record Request(Hello hello, InetSocketAddress sender, ClientKey key) {}
 
   private final Loop loop;
   private final SessionIssuer issuer;
@@ -89,7 +88,7 @@ final class UdpRegistrations {
   void onDatagram(DatagramPort from, byte[] data, int length) {
     if (RegistrationMessage.decode(data, length) instanceof Hello hello) {
       if (issuer.isOpen()) {
-        onHello(from, hello, issuer.secret());
+        onHello(from, hello, new ClientKey(issuer.secret(), 0));
       } else {
         requireToken(from, hello);
       }
@@ -105,21 +104,21 @@ final class UdpRegistrations {
       }
       return;
     }
-    SessionMasterSecret secret = issuer.isOpen() ? null : signer(signed.id(), data, length);
-    if (secret == null) {
+    ClientKey key = issuer.isOpen() ? null : issuer.keys().signerOf(signed.id(), data, length);
+    if (key == null) {
       counters.badMac.increment();
       requireToken(from, signed);
     } else {
-      onHello(from, signed, secret);
+      onHello(from, signed, key);
     }
   }
 
-  private void onHello(DatagramPort from, Hello hello, SessionMasterSecret secret) {
+  private void onHello(DatagramPort from, Hello hello, ClientKey key) {
     if (pending.contains(keyOf(hello))) {
       return;
-    } else if (hello.cookie() != 0 && isProven(hello, from.sender(), secret)) {
+    } else if (hello.cookie() != 0 && isProven(hello, from.sender(), key.secret())) {
       pending.add(keyOf(hello));
-      proven.add(new Request(hello, from.sender(), secret));
+      proven.add(new Request(hello, from.sender(), key));
       if (proven.size() == 1) {
         loop.afterPoll(Math.max(0, gatherUntilNanos - loop.nowNanos()), this::register);
       }
@@ -129,9 +128,9 @@ final class UdpRegistrations {
     (later == null ? counters.challenges : counters.refused).increment();
     RegistrationMessage reply =
         later == null
-            ? new Challenge(hello.nonce(), cookie(hello, from.sender(), secret))
+            ? new Challenge(hello.nonce(), cookie(hello, from.sender(), key.secret()))
             : new Refused(hello.nonce(), later.retryAfterMillis(), later.reason());
-    from.answer(encode(reply, hello, secret));
+    from.answer(encode(reply, key));
   }
 
   private long cookie(Hello hello, InetSocketAddress sender, SessionMasterSecret secret) {
@@ -144,18 +143,6 @@ final class UdpRegistrations {
     return issuer.isOpen()
         ? secret.isCookie(hello.cookie(), address(sender), hello.id(), loop.epochMillis())
         : cookies.spend(hello.cookie(), address(sender) + " " + hello.id(), loop.nowNanos());
-  }
-
-  /** Returns the accepted secret that gave this id the key of the signature, or null. */
-  private @Nullable SessionMasterSecret signer(String id, byte[] data, int length) {
-    SessionMasterSecret first = issuer.secret();
-    for (int i = 0; i <= first.others().size(); i++) {
-      SessionMasterSecret secret = i == 0 ? first : first.others().get(i - 1);
-      if (SignedRegistration.isAuthentic(data, length, secret.keyOfId(id))) {
-        return secret;
-      }
-    }
-    return null;
   }
 
   private void requireToken(DatagramPort from, Hello hello) {
@@ -175,7 +162,7 @@ final class UdpRegistrations {
       try {
         issuer
             .register(
-                request.hello(), NetUtil.toSocketAddressString(request.sender()), request.secret())
+                request.hello(), NetUtil.toSocketAddressString(request.sender()), request.key())
             .onSuccess(outcome -> onDecided(request, outcome.message()));
       } catch (RuntimeException e) {
         // A bug in the node must not stop the others.
@@ -200,14 +187,12 @@ final class UdpRegistrations {
       Request request = next.getKey();
       pending.remove(keyOf(request.hello()));
       (next.getValue() instanceof Welcome ? counters.registrations : counters.refused).increment();
-      answer.accept(encode(next.getValue(), request.hello(), request.secret()), request.sender());
+      answer.accept(encode(next.getValue(), request.key()), request.sender());
     }
   }
 
-  private byte[] encode(RegistrationMessage reply, Hello to, SessionMasterSecret secret) {
-    return issuer.isOpen()
-        ? reply.encode()
-        : SignedRegistration.encode(reply, secret.keyOfId(to.id()));
+  private byte[] encode(RegistrationMessage reply, ClientKey key) {
+    return issuer.isOpen() ? reply.encode() : SignedRegistration.encode(reply, key.key());
   }
 
   /** Simple clients may all use the same nonce. */

@@ -300,6 +300,11 @@ final class WebSocketConnection extends ClientConnection {
   }
 
   @Override
+  protected void onDismissed(String why) {
+    close(TRY_LATER, why);
+  }
+
+  @Override
   public void replaced() {
     later(() -> {
       reportClosed(Cause.REDIRECTED);

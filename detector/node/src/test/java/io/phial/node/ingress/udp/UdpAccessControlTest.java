@@ -46,6 +46,8 @@ class UdpAccessControlTest {
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private Path file;
   private ClientSecrets secrets;
+  private ClientKeys keys;
+  private volatile boolean mayNameTokens = true;
   private UdpIngress ingress;
   private DatagramSocket socket;
   private SessionKey key;
@@ -58,7 +60,8 @@ class UdpAccessControlTest {
     secrets = new ClientSecrets(ConfigLoader.load(null, Map.of(), flags).config().clients());
     key = secrets.get().keyOfId(HELLO.id());
     ticket = secrets.get().ticket(HELLO.id(), SESSION);
-    listen(new SessionIssuer(secrets, false, 1, sink, sink.profiles));
+    keys = new ClientKeys(secrets, 1, () -> mayNameTokens);
+    listen(new SessionIssuer(keys, false, sink, sink.profiles));
   }
 
   private void listen(SessionIssuer issuer) throws Exception {
@@ -80,7 +83,7 @@ class UdpAccessControlTest {
   void shouldReportAnUnknownKeyWhenOpen() throws Exception {
     socket.close();
     NodeFixture.await(ingress.stop());
-    listen(new SessionIssuer(secrets, true, 1, sink, sink.profiles));
+    listen(new SessionIssuer(keys, true, sink, sink.profiles));
     byte[] beat = BeatCodec.beat(key, SESSION, 1);
     assertThat(ask(beat)).isEqualTo(SessionTickets.request(beat));
     assertRejected(SessionTickets.attach(ticket, beat));
@@ -185,6 +188,92 @@ class UdpAccessControlTest {
     key = secrets.get().keyOfId("bank/a");
     long other = secrets.get().ticket("bank/a", SESSION);
     assertThat(ack(SessionTickets.attach(other, BeatCodec.beat(key, SESSION, 1)))).isNotNull();
+  }
+
+  /** Takes the key that a token gets, and returns the beat of its session. */
+  private byte[] fetchKey(String token) throws Exception {
+    var welcome =
+        (Welcome) NodeFixture.await(ingress.issuer().register(HELLO, "", token)).message();
+    key = welcome.key();
+    ticket = welcome.ticket();
+    return BeatCodec.beat(key, welcome.session(), 1);
+  }
+
+  @Test
+  void shouldEndOnlyTheKeyOfARevokedToken() throws Exception {
+    byte[] kept = fetchKey("kept");
+    SessionKey keptKey = key;
+    byte[] leaked = fetchKey("leaked");
+    int session = BeatCodec.session(leaked);
+    assertThat(signed(challenged(HELLO))).isInstanceOf(Welcome.class);
+    sink.calls.clear();
+
+    keys.revoke("leaked", System.nanoTime() - ClientKeys.GRACE_NANOS);
+
+    assertThat(ask(leaked)).isEqualTo(SessionTickets.request(leaked));
+    for (byte[] datagram :
+        List.of(
+            leaked,
+            BeatCodec.goodbye(key, session, 1),
+            BeatCodec.failure(key, session, 1, "forged"),
+            BeatCodec.announcement(key, session, 1, 60_000))) {
+      assertThat(ack(SessionTickets.attach(ticket, datagram)).registerAgain()).isTrue();
+    }
+    assertNeedsToken(SignedRegistration.encode(HELLO, key));
+    assertThat(sink.calls).isEmpty();
+    assertThat(sink.beats).hasValue(0);
+    key = keptKey;
+    assertThat(ack(kept).registerAgain()).isFalse();
+    assertThat(signed(challenged(HELLO))).isInstanceOf(Welcome.class);
+  }
+
+  @Test
+  void shouldCountOnlyBeatsWhileAClientReplacesItsRevokedKey() throws Exception {
+    byte[] beat = fetchKey("replaced");
+    byte[] goodbye = BeatCodec.goodbye(key, BeatCodec.session(beat), 1);
+    sink.calls.clear();
+
+    keys.revoke("replaced", System.nanoTime());
+
+    assertThat(ack(SessionTickets.attach(ticket, goodbye)).registerAgain()).isTrue();
+    assertNeedsToken(SignedRegistration.encode(HELLO, key));
+    assertThat(sink.calls).isEmpty();
+    assertThat(ack(SessionTickets.attach(ticket, beat)).registerAgain()).isTrue();
+    Await.until(sink.beats::get, 1);
+  }
+
+  @Test
+  void shouldGiveNoGraceForARevocationFromBeforeItsStart() throws Exception {
+    keys.revoke("old", System.nanoTime());
+    byte[] beat = fetchKey("old");
+
+    assertThat(ack(SessionTickets.attach(ticket, beat)).registerAgain()).isTrue();
+    assertNeedsToken(SignedRegistration.encode(HELLO, key));
+    assertThat(sink.beats).hasValue(0);
+  }
+
+  @Test
+  void shouldTakeTheHelloOfAKeyFromAnotherNodeAfterItsTicket() throws Exception {
+    ClientKey elsewhere = keys.keyFor(HELLO.id(), "token");
+    key = elsewhere.key();
+    ticket = elsewhere.secret().ticket(elsewhere.holder(), SESSION);
+    assertNeedsToken(SignedRegistration.encode(HELLO, key));
+
+    ack(SessionTickets.attach(ticket, BeatCodec.beat(key, SESSION, 1)));
+
+    assertThat(signed(challenged(HELLO))).isInstanceOf(Welcome.class);
+    assertNeedsToken(SignedRegistration.encode(new Hello(1, 0, 7, 1_000, "bank/a"), key));
+  }
+
+  @Test
+  void shouldUseOnlyKeysThatAllNodesAccept() throws Exception {
+    fetchKey("token");
+
+    mayNameTokens = false;
+
+    assertNeedsToken(SignedRegistration.encode(HELLO, key));
+    fetchKey("token");
+    assertThat(key).isEqualTo(secrets.get().keyOfId(HELLO.id()));
   }
 
   private void rewrite(String text, String result) throws Exception {
