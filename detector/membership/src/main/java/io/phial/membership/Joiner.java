@@ -24,7 +24,9 @@ import io.vertx.core.internal.logging.LoggerFactory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -171,7 +173,9 @@ final class Joiner {
       throws IOException, InterruptedException {
     LocalAddress address = LocalAddress.of(options, seeds);
     NodeInfo self = self(address.advertised());
-    MemberList list = new MemberList(self.id());
+    MemberList list =
+        new MemberList(
+            self.id(), options.getQuorum() > 0 ? null : new SeedQuorum(() -> voters(address)));
     var keys = new CurrentKeyRing(options.keys(), () -> GossipSeal.salt(self.id()));
     GossipOptions timing =
         GossipOptions.defaults()
@@ -203,6 +207,25 @@ final class Joiner {
               + "; choose another port, or check that the host is an address of this machine",
           e);
     }
+  }
+
+  /**
+   * Returns the seeds of the options, each member once, although its name may have an address in
+   * both families. A name without an address stays, because its member may run behind a partition.
+   * A member without seeds founds the cluster, so it is the seed of the others.
+   */
+  private Set<Endpoint> voters(LocalAddress address) {
+    Endpoint own = address.advertised();
+    Set<Endpoint> all = new LinkedHashSet<>();
+    for (Endpoint seed : options.seedEndpoints()) {
+      List<Endpoint> known =
+          names.addressesOf(seed).stream()
+              .map(address::asKnown)
+              .filter(it -> it.host().contains(":") == own.host().contains(":"))
+              .toList();
+      all.addAll(known.isEmpty() ? List.of(seed) : known);
+    }
+    return all.isEmpty() ? Set.of(own) : all;
   }
 
   /** Returns whether the first result is in, so that a healthy member joins as such. */

@@ -221,7 +221,10 @@ final class LocalMember implements Membership {
               + some(withoutTcp)
               + " over TCP, so joins and crashes show late: open the port for TCP too");
     }
-    if (status() == LocalStatus.MINORITY) {
+    String shortfall = list.shortfall();
+    if (shortfall != null) {
+      problems.add(shortfall);
+    } else if (status() == LocalStatus.MINORITY) {
       List<String> missing =
           members().stream()
               .filter(it -> it.state() == MemberState.UNREACHABLE)

@@ -4,7 +4,8 @@ package io.phial.membership;
 public enum LocalStatus {
   /**
    * It reaches the {@linkplain MembershipOptions#setQuorum quorum}, itself included. Without one,
-   * it reaches more than half of the members that it lists as neither DEAD nor LEFT.
+   * it is not alone, and reaches more than half of the members that it lists as neither DEAD nor
+   * LEFT. It also reaches more than half of the seeds, or did so and misses only one member.
    */
   MAJORITY,
   /** It reaches fewer. The others may be running, and may have taken its keys. */

@@ -43,19 +43,32 @@ final class MemberList implements GossipLoop.Listener {
   private record Gap(long snapshotNanos, long noticedNanos) {}
 
   private final String selfId;
+  private final @Nullable SeedQuorum seedQuorum;
   private final NavigableMap<String, Member> byId = new TreeMap<>();
   private final List<ListenerQueue<Member>> listeners = new ArrayList<>();
   private final List<ListenerQueue<LocalStatus>> statusListeners = new ArrayList<>();
   private volatile List<Member> members = List.of();
-  private volatile LocalStatus status = LocalStatus.MAJORITY;
+  private volatile LocalStatus status = LocalStatus.MINORITY;
+  private volatile @Nullable String shortfall;
   private volatile boolean isClosed;
   private volatile boolean hasMetPeer;
   private volatile long snapshotNanos = System.nanoTime();
   private volatile Gap gap = new Gap(snapshotNanos - 1, 0);
   private final Map<MemberState, Long> verdicts = new EnumMap<>(MemberState.class);
 
-  MemberList(String selfId) {
+  /**
+   * Creates an empty list.
+   *
+   * @param seedQuorum null if the options have a quorum, which gossip checks
+   */
+  MemberList(String selfId, @Nullable SeedQuorum seedQuorum) {
     this.selfId = selfId;
+    this.seedQuorum = seedQuorum;
+  }
+
+  /** Returns why this member lacks the {@link SeedQuorum}, or null. */
+  @Nullable String shortfall() {
+    return shortfall;
   }
 
   List<Member> members() {
@@ -174,7 +187,8 @@ final class MemberList implements GossipLoop.Listener {
     }
     byId.keySet().retainAll(listed);
     members = List.copyOf(byId.values());
-    setStatus(now.majority() ? LocalStatus.MAJORITY : LocalStatus.MINORITY);
+    shortfall = seedQuorum == null ? null : seedQuorum.shortfall(now.members());
+    setStatus(now.majority() && shortfall == null ? LocalStatus.MAJORITY : LocalStatus.MINORITY);
     if (!hasMetPeer && now.ids(PeerState.ALIVE).size() > 1) {
       hasMetPeer = true;
     }

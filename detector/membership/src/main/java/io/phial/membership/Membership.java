@@ -72,10 +72,9 @@ public interface Membership {
   Subscription listen(Consumer<MemberEvent> handler);
 
   /**
-   * Returns whether this member is with the majority. <b>Without a {@linkplain
-   * MembershipOptions#setQuorum quorum}, this is a best guess</b>: both sides of a partition can
-   * say MAJORITY if the cut moves, or if a seed restarts while it is cut off. It is MINORITY if
-   * this member is closed, or its gossip has stopped.
+   * Returns whether this member is with the {@linkplain LocalStatus#MAJORITY majority}. Unless you
+   * set a {@linkplain MembershipOptions#setQuorum quorum}, that depends on the seeds, so give all
+   * members the same ones. It is MINORITY if this member is closed, or its gossip has stopped.
    */
   LocalStatus status();
 

@@ -251,9 +251,9 @@ public final class MembershipOptions {
 
   /**
    * Sets how many members, this one included, make a {@link LocalStatus#MAJORITY}: 1 to 8192, or 0
-   * for a best guess, which is the default. Give all members the same number, above half of the
-   * most that ever run at once. Two sides of a partition then never both say MAJORITY for more than
-   * 15 s plus the tolerated pause. DEAD members do not lower it.
+   * to let the seeds decide, which is the default. Give all members the same number, above half of
+   * the most that ever run at once. Two sides of a partition then never both say MAJORITY for more
+   * than 15 s plus the tolerated pause. DEAD members do not lower it.
    */
   public MembershipOptions setQuorum(int value) {
     check(

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.Endpoint;
+import io.phial.membership.net.GossipLoop;
 import io.phial.testkit.Ports;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -27,8 +28,11 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the public API with real sockets. */
 class MembershipTest {
@@ -243,7 +247,7 @@ class MembershipTest {
 
   @Test
   void shouldSayWhatToDoAboutAWrongKey() throws Exception {
-    Membership a = join(options("a"));
+    Membership a = join(options("a").setQuorum(1));
     MembershipOptions wrong = options("b").setKey("a key of another cluster");
     assertRefused(wrong, "127.0.0.1:" + seedPort + " has different gossip keys: compare the key");
     assertThat(a.problems()).singleElement().asString().contains(":" + wrong.getPort());
@@ -339,6 +343,70 @@ class MembershipTest {
   }
 
   @Test
+  void shouldNotCallASeedThatRestartsAloneAMajority() throws Exception {
+    Membership a = join(options("a"));
+    assertThat(a.status()).isEqualTo(LocalStatus.MINORITY);
+    assertThat(a.problems()).singleElement().asString().contains("alone");
+    Membership b = join(options("b"));
+    Membership c = join(options("c"));
+    until("the majority", () -> Stream.of(a, b, c).allMatch(MembershipTest::isMajority));
+
+    a.close().join();
+    until("its goodbye", () -> sees(b, "a", LEFT) && sees(c, "a", LEFT));
+    Membership restarted = join(options("a").setClusterName("cut-off"));
+
+    assertThat(restarted.status()).isEqualTo(LocalStatus.MINORITY);
+    until("the survivors' majority", () -> isMajority(b) && isMajority(c));
+  }
+
+  /** Each side has a cluster name of its own, which cuts it off. */
+  @ParameterizedTest
+  @CsvSource({"5, 2, 3", "5, 3, 2", "4, 2, 2"})
+  void shouldGiveOnlyTheSideWithMostSeedsTheMajority(int seeds, int left, int right)
+      throws Exception {
+    List<Integer> ports = Stream.generate(Ports::freePort).limit(seeds).toList();
+    List<Membership> all = new ArrayList<>();
+    for (int port : ports) {
+      var options = new MembershipOptions().setKey(KEY).setPort(port).setHost("127.0.0.1");
+      ports.forEach(seed -> options.addSeed("localhost:" + seed));
+      all.add(join(options.setClusterName(all.size() < left ? "left" : "right")));
+    }
+
+    for (int i = 0; i < seeds; i++) {
+      Membership member = all.get(i);
+      int side = i < left ? left : right;
+      until("its side", () -> member.members().stream().filter(Member::isLive).count() == side);
+      if (2 * side > seeds) {
+        until("its majority", () -> isMajority(member));
+      } else {
+        until("its problem", () -> member.problems().toString().contains("half of the seeds"));
+        assertThat(member.status()).isEqualTo(LocalStatus.MINORITY);
+      }
+    }
+  }
+
+  @Test
+  void shouldLeaveTheMajorityToTheOnlySeedIfItMayHaveCompany() throws Exception {
+    Membership a = join(options("a"));
+    Membership b = join(options("b"));
+    List<Membership> others = List.of(join(options("c")), join(options("d")), join(options("e")));
+    until(
+        "all five",
+        () -> others.stream().allMatch(it -> isMajority(it) && it.members().size() == 5));
+
+    Stream.of(a, b).forEach(it -> it.updateKeys("a key that cuts these members off"));
+
+    for (Membership other : others) {
+      until("the cut", () -> other.problems().toString().contains("half of the seeds"));
+      assertThat(other.status()).isEqualTo(LocalStatus.MINORITY);
+    }
+  }
+
+  private static boolean isMajority(Membership member) {
+    return member.status() == LocalStatus.MAJORITY;
+  }
+
+  @Test
   void shouldRemoveOnlyAMemberThatDoesNotAnswer() throws Exception {
     Membership a = join(options("a"));
     Membership b = join(options("b"));
@@ -349,7 +417,6 @@ class MembershipTest {
     b.updateKeys("a key that cuts this member off");
     until("the cut", () -> sees(a, "b", UNREACHABLE) && a.status() == LocalStatus.MINORITY);
     assertThat(a.remove("b").join()).isTrue();
-    assertThat(a.status()).isEqualTo(LocalStatus.MAJORITY);
     assertThat(a.counters()).containsEntry("verdicts.dead", 1L);
 
     b.updateKeys(KEY);
@@ -420,7 +487,7 @@ class MembershipTest {
 
   @Test
   void shouldSayWhatToDoAboutAnAdvertisedAddressThatNobodyReaches() throws Exception {
-    Membership a = join(options("a"));
+    Membership a = join(options("a").setQuorum(1));
     MembershipOptions wrong = options("b").setAdvertisedAddress("127.0.0.1:" + Ports.freePort());
     assertRefused(wrong.setJoinTimeout(Duration.ofSeconds(5)), "no member reaches this one");
     until("its goodbye", () -> sees(a, "b", LEFT) && a.status() == LocalStatus.MAJORITY);
@@ -455,7 +522,7 @@ class MembershipTest {
           }
           task.run();
         };
-    Membership a = plain(options("a").setExecutor(hanging));
+    Membership a = plain(options("a").setQuorum(1).setExecutor(hanging));
     a.listen(event -> {});
     hangs.set(true);
     a.updateMetadata(Map.of("role", "db"));
@@ -469,7 +536,8 @@ class MembershipTest {
 
   @Test
   void shouldTellItsHandlersWhenItsGossipHasStopped() {
-    MemberList list = new MemberList("a");
+    MemberList list = new MemberList("a", null);
+    list.onSnapshot(new GossipLoop.Snapshot(List.of(), false, true, 0));
     List<LocalStatus> told = new ArrayList<>();
     list.listenToStatus(Runnable::run, told::add);
     long afterPauseNanos = System.nanoTime() + Duration.ofHours(1).toNanos();
