@@ -228,7 +228,7 @@ final class ClientJudge {
   private void count(int row, int change) {
     Verdict verdict = verdict(row);
     counts[EnumCodes.of(verdict)] += change;
-    // Anonymous clients need no token, so they must not be able to delay the others.
+    // Any token can add anonymous clients, so they must not be able to delay the others.
     if (!verdict.isOver() && !isJob(row) && !clients.is(row, RowFlags.ANONYMOUS)) {
       blind.services().add(change, verdict == Verdict.SUSPECT ? change : 0);
     }

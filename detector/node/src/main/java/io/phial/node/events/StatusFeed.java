@@ -12,8 +12,9 @@ public interface StatusFeed {
    * @param verdict UNKNOWN, ALIVE, SUSPECT, DEAD or LEFT
    * @param phi suspicion
    * @param reason one sentence
+   * @param isViaBroker whether it is a device at the MQTT broker; a change may not tell
    */
-  record Status(String id, String verdict, double phi, String reason) {}
+  record Status(String id, String verdict, double phi, String reason, boolean isViaBroker) {}
 
   /**
    * Changes in order, without those that were lost or came late.

@@ -38,7 +38,8 @@ public final class ClusterStatusFeed implements StatusFeed {
       VerdictEvent event = item.event();
       // A late event may be older than one about the same client that was delivered.
       if (event.kind() == VerdictEvent.Kind.CLIENT && !item.late()) {
-        changes.add(new Status(event.id(), event.to(), event.phi(), event.reason()));
+        boolean isViaBroker = event.basis() != null && event.basis().isViaBroker();
+        changes.add(new Status(event.id(), event.to(), event.phi(), event.reason(), isViaBroker));
       }
     }
     return new Changes(changes, page.next());
@@ -64,6 +65,7 @@ public final class ClusterStatusFeed implements StatusFeed {
   }
 
   private static Status status(ClientJson row) {
-    return new Status(row.id(), row.verdict(), row.phi(), row.reason());
+    return new Status(
+        row.id(), row.verdict(), row.phi(), row.reason(), "broker".equals(row.protocol()));
   }
 }

@@ -15,7 +15,7 @@ public final class FakeFeed implements StatusFeed {
   /** Sets a client's verdict. */
   public void set(String id, String verdict) {
     synchronized (this) {
-      Status status = new Status(id, verdict, 0, "set");
+      Status status = new Status(id, verdict, 0, "set", false);
       present.put(id, status);
       changes.add(status);
     }
