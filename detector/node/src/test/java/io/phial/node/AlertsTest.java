@@ -281,7 +281,7 @@ class AlertsTest {
     settings.put("auth.jwks", Files.writeString(directory.resolve("k"), issuer.jwks()).toString());
     settings.put("alerts.receivers", receiver.url("/chat") + " format=text prefix=bank/");
     settings.put("mqtt.broker.url", "mqtt://127.0.0.1:" + NodeFixture.freePort());
-    settings.put("mqtt.broker.topics", "tele/{id}");
+    settings.put("mqtt.broker.topics", "tele/{id} interval=learn");
     settings.putAll(Map.of("expect.ids", "shop/till,bank/safe", "expect.within", "5s"));
     PhialNode node = start("n1");
     List<String> shop = List.of("shop/");

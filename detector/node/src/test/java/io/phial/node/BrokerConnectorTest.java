@@ -72,7 +72,8 @@ class BrokerConnectorTest {
   private PhialNode node(Map<String, String> more) throws Exception {
     Map<String, String> settings = new HashMap<>(more);
     settings.putIfAbsent("mqtt.broker.url", "mqtt://127.0.0.1:" + port);
-    settings.putIfAbsent("mqtt.broker.topics", "tele/{id}/# interval=1m, +/{id}/+/#");
+    settings.putIfAbsent(
+        "mqtt.broker.topics", "tele/{id}/# interval=1m, +/{id}/+/# interval=learn");
     settings.putIfAbsent("mqtt.broker.will-topics", "tele/{id}/LWT");
     PhialNode node = new PhialNode(config("n" + nodes.size(), settings), "test");
     nodes.add(node);
@@ -130,7 +131,7 @@ class BrokerConnectorTest {
   @Test
   void shouldBlameTheBrokerForItsRestartAndPublishAgain() throws Exception {
     Program broker = broker("allow_anonymous true");
-    PhialNode node = node(Map.of());
+    PhialNode node = node(Map.of("mqtt.broker.publish", "*"));
     device("plug");
     publish("tele/plug/STATE -m 1");
     untilLast(node, "plug", "ALIVE");
@@ -208,6 +209,21 @@ class BrokerConnectorTest {
     assertThat(told(node, "door"))
         .containsExactly("UNKNOWN ALIVE", "ALIVE SUSPECT", "SUSPECT DEAD", "DEAD ALIVE");
     assertThat(told(node, "old")).isEmpty();
+  }
+
+  @Test
+  void shouldPublishOnlyTheVerdictsOfItsDevicesByDefault() throws Exception {
+    broker("allow_anonymous true");
+    PhialNode node = node(Map.of("probe.targets", "db tcp://127.0.0.1:1 interval=200ms"));
+    Program watcher = device("watcher");
+    untilLast(node, "db", "DEAD");
+    publish("tele/db/STATE -m 1");
+    publish("tele/plug/STATE -m 1");
+
+    untilPrinted(watcher, "{\"id\":\"plug\",\"verdict\":\"ALIVE\"");
+    publish("phial/clients/db/status -r -m stale");
+    untilPrinted(watcher, "phial/clients/db/status (null)");
+    assertThat(watcher.output()).doesNotContain("\"id\":\"db\"", "plug/status (null)");
   }
 
   @Test

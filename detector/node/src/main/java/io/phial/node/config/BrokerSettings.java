@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param ignoredTopics topics that say nothing about a client
  * @param prefix put before each id from the broker; empty only on an open node
  * @param published prefixes of the ids whose verdicts go to the broker
+ * @param publishesOnlyDevices true if no prefix tells the broker's devices from other clients
  */
 public record BrokerSettings(
     String url,
@@ -29,7 +30,8 @@ public record BrokerSettings(
     List<TopicPattern> willTopics,
     List<TopicPattern> ignoredTopics,
     String prefix,
-    List<String> published) {
+    List<String> published,
+    boolean publishesOnlyDevices) {
   private static final String TLS = "mqtts://";
 
   /** Whether the connection uses TLS. */
@@ -87,7 +89,9 @@ public record BrokerSettings(
         wills,
         rules.of(Settings.BROKER_IGNORE_TOPICS),
         prefix,
-        published.isEmpty() ? List.of(prefix + "*") : published);
+        published.isEmpty() ? List.of(prefix + "*") : published,
+        // A broker without topics is there only to get the verdicts of other clients.
+        published.isEmpty() && prefix.isEmpty() && !topics.isEmpty());
   }
 
   private static Secret readPassword(ConfigRules rules) {

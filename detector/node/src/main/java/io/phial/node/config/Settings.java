@@ -236,7 +236,7 @@ public final class Settings {
   static final Setting<List<String>> BROKER_PUBLISH =
       option("mqtt.broker.publish", ValueTypes.prefixes(64), "")
           .help(
-              "Prefixes of the ids whose verdicts go to the broker. Empty: `mqtt.broker.prefix`.");
+              "Prefixes of the ids whose verdicts go to the broker, or `*`. Empty: `mqtt.broker.prefix`, or without one the broker's own devices.");
 
   static final Setting<String> TLS_CERT =
       option("tls.cert", ValueTypes.path(), "")

@@ -30,7 +30,7 @@ public record TopicPattern(
   /** What the messages on a pattern's topics mean. */
   enum Kind {
     BEATS(
-        "one {id} or {id...}, each with [interval=10s [grace=1h]] of 100ms to 7d (a grace up to 31d)"),
+        "one {id} or {id...}, each with interval=10s [grace=1h] of 100ms to 7d (a grace up to 31d), or with interval=learn"),
     WILLS("one {id} or {id...}, each with [payload=offline] [online=online]"),
     IGNORED("no {id} and at most one level ...");
 
@@ -46,6 +46,7 @@ public record TopicPattern(
     String[] words = text.split("\\s+(?=\\S+=)", -1);
     ValueType<Duration> durations = ValueTypes.duration("100ms", "31d");
     Duration interval = Duration.ZERO;
+    boolean hasInterval = false;
     Duration grace = Duration.ZERO;
     String payload = kind == Kind.WILLS ? "offline" : "";
     String online = "";
@@ -53,13 +54,18 @@ public record TopicPattern(
       String[] option = words[i].split("=", 2);
       ValueTypes.require(!option[1].isEmpty());
       switch (kind + " " + option[0]) {
-        case "BEATS interval" -> interval = durations.parse(option[1]);
+        case "BEATS interval" -> {
+          hasInterval = true;
+          interval = option[1].equals("learn") ? Duration.ZERO : durations.parse(option[1]);
+        }
         case "BEATS grace" -> grace = durations.parse(option[1]);
         case "WILLS payload" -> payload = option[1];
         case "WILLS online" -> online = option[1];
         default -> ValueTypes.require(false);
       }
     }
+    // Learning can take a day to miss a new device, so the operator must ask for it.
+    ValueTypes.require(hasInterval || kind != Kind.BEATS);
     ValueTypes.require(online.isEmpty() || !online.equalsIgnoreCase(payload));
     ValueTypes.require(interval.compareTo(Duration.ofNanos(PhiModel.INTERVAL_NANOS_MAX)) <= 0);
     ValueTypes.require(grace.isZero() || !interval.isZero());

@@ -25,13 +25,17 @@ class BrokerSettingsTest {
     "a.b/{id},axb/c,"
   })
   void shouldFindTheIdInATopic(String pattern, String topic, String id) {
-    assertThat(TopicPattern.parse(pattern, TopicPattern.Kind.BEATS).idIn(topic)).isEqualTo(id);
+    assertThat(beats(pattern).idIn(topic)).isEqualTo(id);
+  }
+
+  private static TopicPattern beats(String pattern) {
+    return TopicPattern.parse(pattern + " interval=learn", TopicPattern.Kind.BEATS);
   }
 
   @ParameterizedTest
   @CsvSource({"t/{id}/#,t/+/#", "z/{id...}/state,z/#", "{id}/.../x,+/#", "a.../{id},a.../+"})
   void shouldSubscribeToAllTopicsThatMayMatch(String pattern, String filter) {
-    assertThat(TopicPattern.parse(pattern, TopicPattern.Kind.BEATS).filter()).isEqualTo(filter);
+    assertThat(beats(pattern).filter()).isEqualTo(filter);
   }
 
   @ParameterizedTest
@@ -55,16 +59,17 @@ class BrokerSettingsTest {
     "url,http://host",
     "url,mqtt://me:hidden@host",
     "url,mqtt://host:0",
-    "topics,tele/#",
-    "topics,#/{id}",
-    "topics,a{id}",
-    "topics,$share/group/tele/{id}",
-    "topics,{id} grace=1h",
+    "topics,tele/# interval=1m",
+    "topics,#/{id} interval=1m",
+    "topics,a{id} interval=1m",
+    "topics,$share/group/tele/{id} interval=1m",
+    "topics,tele/{id}",
+    "topics,{id} interval=learn grace=1h",
     "topics,{id} interval=8d grace=1h",
-    "topics,{id} payload=x",
-    "topics,.../{id...}",
-    "topics,{id}/{id}",
-    "topics,{id} online=x",
+    "topics,{id} payload=x interval=1m",
+    "topics,.../{id...} interval=1m",
+    "topics,{id}/{id} interval=1m",
+    "topics,{id} online=x interval=1m",
     "ignore-topics,z/{id}",
     "prefix,mqtt",
     "prefix,/",

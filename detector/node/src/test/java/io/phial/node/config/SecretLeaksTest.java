@@ -190,7 +190,11 @@ class SecretLeaksTest {
       try {
         var environment =
             new HashMap<>(
-                Map.of("PHIAL_MQTT_BROKER_URL", "mqtt://a", "PHIAL_MQTT_BROKER_TOPICS", "a/{id}"));
+                Map.of(
+                    "PHIAL_MQTT_BROKER_URL",
+                    "mqtt://a",
+                    "PHIAL_MQTT_BROKER_TOPICS",
+                    "a/{id} interval=1m"));
         environment.put(setting.environmentName(), password);
         ConfigLoader.load(null, environment, Map.of());
       } catch (ConfigException e) {
@@ -375,7 +379,7 @@ class SecretLeaksTest {
     environment.put("PHIAL_PROBE_TARGETS", "probed http://127.0.0.1:%PORT/?key=%M interval=200ms");
     environment.put("PHIAL_MQTT_BROKER_URL", "mqtt://127.0.0.1:%PORT");
     environment.put("PHIAL_MQTT_BROKER_USERNAME", "phial");
-    environment.put("PHIAL_MQTT_BROKER_TOPICS", "tele/{id}");
+    environment.put("PHIAL_MQTT_BROKER_TOPICS", "tele/{id} interval=1m");
     environment.replaceAll((name, text) -> marked(text, port));
     return environment;
   }

@@ -126,7 +126,13 @@ public final class BrokerConnector {
     // It needs no right to beat, because it puts its prefix before each id.
     var rights = new Rights("", List.of(), settings.published(), false, Long.MAX_VALUE);
     this.statuses =
-        new RetainedStatusPublisher(loop, feed, rights, slots::isConfirmed, counters.unsent);
+        new RetainedStatusPublisher(
+            loop,
+            feed,
+            rights,
+            settings.publishesOnlyDevices(),
+            slots::isConfirmed,
+            counters.unsent);
     Gauge.builder("phial.broker.connected", () -> connected ? 1 : 0).register(meters);
   }
 

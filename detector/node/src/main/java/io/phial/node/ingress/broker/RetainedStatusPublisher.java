@@ -49,6 +49,9 @@ final class RetainedStatusPublisher {
     /** The last verdict of this node that the broker held. */
     String deliveredVerdict = "";
 
+    /** An event from another node does not tell this. */
+    boolean isViaBroker;
+
     long seenInSweep;
     long eventInSweep = -1;
   }
@@ -56,6 +59,7 @@ final class RetainedStatusPublisher {
   private final Context loop;
   private final StatusFeed feed;
   private final Rights rights;
+  private final boolean isForDevicesOnly;
   private final BooleanSupplier viewConfirmed;
 
   private final Counter dropped;
@@ -77,11 +81,13 @@ final class RetainedStatusPublisher {
       Context loop,
       StatusFeed feed,
       Rights rights,
+      boolean isForDevicesOnly,
       BooleanSupplier viewConfirmed,
       Counter dropped) {
     this.loop = loop;
     this.feed = feed;
     this.rights = rights;
+    this.isForDevicesOnly = isForDevicesOnly;
     this.viewConfirmed = viewConfirmed;
 
     this.dropped = dropped;
@@ -156,11 +162,18 @@ final class RetainedStatusPublisher {
     String key =
         status.id().replace("%", "%25").replace("/", "%2F").replace("+", "%2B").replace("#", "%23");
     boolean isNamed = !status.id().startsWith(ClientIds.ANONYMOUS_PREFIX);
-    Topic topic = isNamed && rights.mayRead(status.id()) ? track(key) : null;
+    Topic known = topics.get(key);
+    boolean isViaBroker = status.isViaBroker() || (isEvent && known != null && known.isViaBroker);
+    if (known != null) {
+      known.isViaBroker = isViaBroker;
+    }
+    boolean mayPublish = rights.mayRead(status.id()) && (isViaBroker || !isForDevicesOnly);
+    Topic topic = isNamed && mayPublish ? track(key) : null;
     // A page may be older than an event that arrived during the sweep.
     if (topic == null || (!isEvent && topic.eventInSweep == sweep)) {
       return;
     }
+    topic.isViaBroker = isViaBroker;
     topic.seenInSweep = sweep;
     topic.eventInSweep = isEvent ? sweep : -1;
     // Each side of a partition has a holder. If both insisted, the topic would flip every second.

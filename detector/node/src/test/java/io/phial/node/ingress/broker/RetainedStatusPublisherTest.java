@@ -29,6 +29,7 @@ class RetainedStatusPublisherTest {
           idleLoop,
           feed,
           Rights.ALL,
+          /* isForDevicesOnly= */ false,
           () -> confirmed,
           new SimpleMeterRegistry().counter("dropped"));
 
