@@ -48,6 +48,7 @@ import org.jspecify.annotations.Nullable;
  * @param ejects whether the agent decides on the readiness of its pod
  * @param payload sent with the first beat; may be empty
  * @param port of the local API
+ * @param users who may call it
  * @param healthBind numeric address of the health port
  * @param healthPort 0 for none
  * @param poll the time between background queries for the program's own group
@@ -76,6 +77,7 @@ record AgentConfig(
     boolean ejects,
     String payload,
     int port,
+    LocalUsers users,
     String healthBind,
     int healthPort,
     Duration poll,
@@ -189,6 +191,7 @@ record AgentConfig(
         refuse(AgentOption.HTTP, "PORT/PATH");
       }
       Duration interval = duration(AgentOption.INTERVAL, "100ms", "1h");
+      Credentials credentials = credentials(environment);
       return new AgentConfig(
           of(
               AgentOption.NODES,
@@ -225,11 +228,23 @@ record AgentConfig(
               "at most 64 printable characters without spaces",
               BeatLine::isPayload),
           ownPort(AgentOption.PORT),
+          users(environment, credentials),
           valid(AgentOption.HEALTH_BIND, "a numeric address", ADDRESS.asMatchPredicate()),
           ownPort(AgentOption.HEALTH_PORT),
           duration(AgentOption.POLL, "100ms", "1m"),
           environment.getOrDefault(PreStopHook.VARIABLE, ""),
-          credentials(environment));
+          credentials);
+    }
+
+    // The containers of a pod often have different users. Without a token, the agent has no right
+    // that its callers lack.
+    private LocalUsers users(Map<String, String> environment, Credentials credentials) {
+      boolean isInPod =
+          environment.containsKey("KUBERNETES_SERVICE_HOST")
+              || environment.containsKey(PreStopHook.VARIABLE);
+      return text(AgentOption.USERS).isEmpty() && (isInPod || !credentials.hasToken())
+          ? LocalUsers.ALL
+          : of(AgentOption.USERS, "* or users of this machine", LocalUsers::parse, LocalUsers.ALL);
     }
 
     private Credentials credentials(Map<String, String> environment) {

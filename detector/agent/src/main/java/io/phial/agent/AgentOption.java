@@ -71,6 +71,10 @@ enum AgentOption {
   PORT(
       "7171",
       "Port of the local API, on 127.0.0.1 only. 0 picks a free port, which lets several agents share a machine."),
+  USERS(
+      "",
+      "Comma-separated users who may call the local API, besides the agent's own and root, or * for"
+          + " all. Only Linux tells who calls. Default: none, but all in a pod or without a token."),
   HEALTH_BIND("127.0.0.1", "Address of the health port."),
   HEALTH_PORT("0", "Port for /livez, /readyz and /metrics; 0 disables it."),
   POLL("30s", "How often to fetch the program's own group in case the nodes fail, 100ms to 1m.");

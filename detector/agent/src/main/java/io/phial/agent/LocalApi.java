@@ -83,6 +83,9 @@ final class LocalApi {
   /** Returns null if the response was a stream, which has ended. */
   private @Nullable Answer answer(HttpExchange exchange) throws IOException {
     String foreign = LocalApiGuard.problem(exchange.getRequestHeaders());
+    if (foreign == null) {
+      foreign = config.users().problem(exchange.getRemoteAddress(), exchange.getLocalAddress());
+    }
     if (foreign != null) {
       return error(403, foreign);
     }
