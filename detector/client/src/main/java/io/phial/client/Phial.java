@@ -39,9 +39,9 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>The client is LEFT if the work returns, and DEAD with the exception as its reason if it
- * throws. Prefer {@link #run} to try-with-resources, where {@link #close} cannot see an exception.
- * Beats prove only that the JVM runs, unless you add a {@linkplain Builder#healthyWhen health
- * check}.
+ * throws. Prefer {@link #run} to try-with-resources, which cannot tell the exception to {@link
+ * #close}. Beats prove only that the JVM runs, unless you add a {@linkplain Builder#healthyWhen
+ * health check}.
  *
  * <p>Use the builder for more options:
  *
@@ -125,7 +125,7 @@ public final class Phial implements AutoCloseable {
       gone(e);
       throw e;
     }
-    close();
+    left("");
   }
 
   /** Replaces the {@linkplain Builder#payload payload} from the next beat on. Never blocks. */
@@ -278,9 +278,10 @@ public final class Phial implements AutoCloseable {
    * Sends a goodbye and stops, so the cluster lists this client as LEFT. During a silence announced
    * with {@link #quietUntil}, it stops without a goodbye. Further calls do nothing.
    *
-   * <p>This method cannot know why the program ends. After an exception, call {@link
-   * #gone(Throwable)} first. If a {@linkplain Builder#healthyWhen health check} has never passed or
-   * has made the client DEAD, it reports that failure instead of a goodbye.
+   * <p>If an exception leaves a try-with-resources statement of this client, it reports a failure
+   * instead. Elsewhere, as in a finally block, call {@link #gone(Throwable)} first. If a
+   * {@linkplain Builder#healthyWhen health check} has never passed or has made the client DEAD, it
+   * reports that failure instead of a goodbye.
    *
    * <p>Blocks until the cluster confirms the goodbye, for up to 10 s. It gives up after about a
    * second if every node refuses the connection or, over UDP, if the client has already lost
@@ -288,7 +289,17 @@ public final class Phial implements AutoCloseable {
    */
   @Override
   public void close() {
-    left("");
+    StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
+        .walk(frames -> frames.skip(1).findFirst())
+        .filter(TryWithResources::isUnwinding)
+        .ifPresentOrElse(
+            caller ->
+                gone(
+                    "an exception left the try block at "
+                        + caller.getFileName()
+                        + ":"
+                        + caller.getLineNumber()),
+            () -> left(""));
   }
 
   void submit(DurableReport durableReport) {
