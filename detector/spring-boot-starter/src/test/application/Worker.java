@@ -25,7 +25,7 @@ public record Worker(ApplicationContext context) implements CommandLineRunner {
     if (context.getEnvironment().containsProperty("exit")) {
       System.exit(SpringApplication.exit(context, () -> 3));
     } else if (context.getEnvironment().containsProperty("plain-exit")) {
-      System.exit(1);
+      System.exit(context.getEnvironment().getRequiredProperty("plain-exit", Integer.class));
     } else if (context.getEnvironment().containsProperty("virtual-exit")) {
       new VirtualThreadTaskExecutor().execute(() -> System.exit(1));
     }

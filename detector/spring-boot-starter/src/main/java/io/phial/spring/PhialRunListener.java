@@ -33,6 +33,7 @@ final class PhialRunListener implements SpringApplicationRunListener {
   @Override
   public void contextPrepared(ConfigurableApplicationContext prepared) {
     context = prepared;
+    ExitStatus.listen();
   }
 
   @Override
@@ -110,10 +111,13 @@ final class PhialRunListener implements SpringApplicationRunListener {
       } else if (event instanceof ExitCodeEvent exit && exit.getExitCode() != 0) {
         reporter.fail(new IllegalStateException("exit code " + exit.getExitCode()));
       } else if (event instanceof ContextClosedEvent && event.getSource().equals(context)) {
+        Integer status = ExitStatus.get();
         // Boot tells no listener of this failure; it only closes the context.
         if (isCalledFrom(SpringApplication.class.getName() + ".handleRunFailure")) {
           reporter.fail(new IllegalStateException("a listener of ApplicationReadyEvent failed"));
-        } else if (isSystemExit()) {
+        } else if (status != null && status != 0) {
+          reporter.fail(new IllegalStateException("System.exit(" + status + ")"));
+        } else if (status == null && isSystemExit()) {
           reporter.fail(
               new IllegalStateException("System.exit, with a code that Java does not tell"));
         } else if (failureOfMain != null && isAnyThreadIn("java.lang.Shutdown.shutdown(")) {

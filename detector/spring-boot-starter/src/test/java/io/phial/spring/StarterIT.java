@@ -184,8 +184,10 @@ class StarterIT {
     application(boot, "exits", "worker.Worker", List.of(nodes, "--exit=true"))
         .awaitVerdict("DEAD.*exit code 3");
 
-    application(boot, "plain", "worker.Worker", List.of(nodes, "--plain-exit=true"))
-        .awaitVerdict("DEAD.*System.exit");
+    application(boot, "plain", "worker.Worker", List.of(nodes, "--plain-exit=7"))
+        .awaitVerdict("DEAD.*System.exit\\(7\\)");
+    application(boot, "zero", "worker.Worker", List.of(nodes, "--plain-exit=0"))
+        .awaitVerdict("LEFT");
     application(boot, "virtual", "worker.Worker", List.of(nodes, "--virtual-exit=true"))
         .awaitVerdict("DEAD.*System.exit");
 
