@@ -69,7 +69,7 @@ class FeedPollerTest {
     awaitSharing("m1", "m3");
   }
 
-  @ChaosTest(isolation = Isolation.NAMESPACES)
+  @ChaosTest(isolation = Isolation.NAMESPACES, required = false)
   void shouldLeaveTheFeedsToTheMajority(Cluster cluster) throws Exception {
     List<Member> all = cluster.members();
     Fault split = cluster.partition(all.subList(0, 1), all.subList(1, 3), UNTIL_HEALED);

@@ -35,7 +35,11 @@ final class ChaosExtension implements BeforeEachCallback, AfterEachCallback, Par
   @Override
   public void beforeEach(ExtensionContext context) throws IOException, InterruptedException {
     ChaosTest test = context.getRequiredTestMethod().getAnnotation(ChaosTest.class);
-    test.isolation().obstacle().ifPresent(test.required() ? Assertions::fail : Assumptions::abort);
+    String obstacle = test.isolation().obstacle().orElse(null);
+    if (obstacle != null) {
+      Assumptions.assumeTrue(test.required(), obstacle);
+      Assertions.fail(obstacle + "; to skip the test on such machines, set required = false");
+    }
     long seed =
         context
             .getConfigurationParameter(SEED, Long::valueOf)

@@ -24,11 +24,12 @@ public @interface ChaosTest {
   /** The number of members, 1 to 50. */
   int members() default 3;
 
-  /** How the members are kept apart. The test is skipped if the machine cannot do that. */
+  /** How the members are kept apart. */
   Isolation isolation() default Isolation.PROCESSES;
 
   /**
-   * Whether the test fails, instead of being skipped, if the machine cannot provide the isolation.
+   * Whether the test fails if the machine cannot provide the isolation. With false it is skipped,
+   * and the build passes without it.
    */
-  boolean required() default false;
+  boolean required() default true;
 }

@@ -93,7 +93,7 @@ class WorkloadIT {
     return cluster.timeline().events().stream().filter(e -> e.kind() == Event.Kind.FAULT).count();
   }
 
-  @ChaosTest(members = 2, isolation = Isolation.NAMESPACES)
+  @ChaosTest(members = 2, isolation = Isolation.NAMESPACES, required = false)
   void shouldPutTheTestOnEitherSide(Cluster cluster) throws Exception {
     List<Member> all = cluster.members();
     cluster.partition(all.subList(0, 1), all.subList(1, 2), LONG);

@@ -24,7 +24,7 @@ class EtcdIT {
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-  @ChaosTest(isolation = Isolation.NAMESPACES)
+  @ChaosTest(isolation = Isolation.NAMESPACES, required = false)
   void shouldKeepWrites(Cluster cluster, Workload workload) throws Exception {
     RedisIT.assumeInstalled("etcd");
     List<String> peers = cluster.members().stream().map(m -> m + "=" + url(m, 2380)).toList();

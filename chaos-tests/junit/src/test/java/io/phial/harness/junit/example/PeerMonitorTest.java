@@ -38,7 +38,7 @@ class PeerMonitorTest {
     assertMistakeDuration(cluster, ofSeconds(30));
   }
 
-  @ChaosTest(isolation = Isolation.NAMESPACES)
+  @ChaosTest(isolation = Isolation.NAMESPACES, required = false)
   void shouldNoticeAPartition(Cluster cluster) throws Exception {
     List<Member> all = cluster.members();
     Fault split = cluster.partition(all.subList(0, 1), all.subList(1, 3), ofSeconds(60));

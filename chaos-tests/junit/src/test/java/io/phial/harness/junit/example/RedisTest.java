@@ -27,7 +27,7 @@ class RedisTest {
       redis-server sentinel.conf --sentinel
       """;
 
-  @ChaosTest(isolation = Isolation.NAMESPACES, required = true)
+  @ChaosTest(isolation = Isolation.NAMESPACES)
   void shouldKeepWrites(Cluster cluster, Workload workload) throws Exception {
     String master = cluster.member("m1").address();
     for (Member m : cluster.members()) {
