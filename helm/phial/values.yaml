@@ -149,14 +149,15 @@ tls:
   # TLS ports, in addition to the plain ones. 0 disables a port. UDP clients get their keys from the HTTPS port.
   ports: {tcp: 7443, http: 8443, websocket: 0, mqtt: 0}
 
-# One Service per client protocol, so you can expose each separately. A Service lists the enabled ports, or only the
-# TLS ports with plain: false. The chart omits a Service that has no ports.
+# One Service per client protocol, so you can expose each separately. A ClusterIP lists all enabled ports. Under
+# access control, other types list only the TLS port, if there is one. plain: true or false overrides that.
+# The chart omits a Service that has no ports.
 services:
-  tcp: {enabled: true, type: ClusterIP, plain: true, annotations: {}}
+  tcp: {enabled: true, type: ClusterIP, annotations: {}}
   udp: {enabled: true, type: ClusterIP, annotations: {}}
-  api: {enabled: true, type: ClusterIP, plain: true, annotations: {}}
-  websocket: {enabled: true, type: ClusterIP, plain: true, annotations: {}}
-  mqtt: {enabled: true, type: ClusterIP, plain: true, annotations: {}}
+  api: {enabled: true, type: ClusterIP, annotations: {}}
+  websocket: {enabled: true, type: ClusterIP, annotations: {}}
+  mqtt: {enabled: true, type: ClusterIP, annotations: {}}
 
 # Each node saves its clients, jobs, expectations and alerts on a volume. Without a storage class, set enabled: false;
 # replacing all pods together then loses that state. To change these values later, first delete the StatefulSet

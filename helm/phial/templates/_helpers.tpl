@@ -107,6 +107,19 @@ and the NetworkPolicy all use this list.
 {{- toYaml $found -}}
 {{- end -}}
 
+{{/*
+Not empty if a client protocol's Service lists its plain port. Unless the values say so, no token leaves the cluster
+unencrypted where TLS is on offer.
+*/}}
+{{- define "phial.listsPlainPort" -}}
+{{- $values := .root.Values -}}
+{{- $service := get $values.services .service -}}
+{{- $hasTls := get $values.tls.ports (eq .service "api" | ternary "http" .service) -}}
+{{- if dig "plain" (or (eq $service.type "ClusterIP") $values.auth.open (not $hasTls)) $service -}}
+yes
+{{- end -}}
+{{- end -}}
+
 {{/* The agents' --nodes. It uses TLS if both of their ports have it. */}}
 {{- define "phial.agentNodes" -}}
 {{- $host := printf "%s-agents.%s.svc.%s" (include "phial.fullname" .) .Release.Namespace .Values.clusterDomain -}}

@@ -51,7 +51,7 @@ spec:
 {{- $service := get $.Values.services $name }}
 {{- $ports := list }}
 {{- range $open }}
-{{- if or .tls (ne (toString $service.plain) "false") }}{{ $ports = append $ports . }}{{ end }}
+{{- if or .tls (include "phial.listsPlainPort" (dict "root" $ "service" $name)) }}{{ $ports = append $ports . }}{{ end }}
 {{- end }}
 {{- if and $service.enabled $ports }}
 ---

@@ -125,6 +125,27 @@ class ChartTest {
         .contains("- namespaceSelector: {}", "clients.redirect: false");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "services: {api: {type: ClusterIP}} | true",
+        "services: {api: {type: LoadBalancer}} | false",
+        "services: {api: {type: NodePort}} | false",
+        "services: {api: {type: NodePort, plain: true}} | true",
+        "services: {api: {plain: false}} | false",
+        "{services: {api: {type: NodePort}}, auth: {open: true}} | true",
+        "{services: {api: {type: NodePort}}, tls: {ports: {http: 0}}} | true"
+      })
+  void shouldExposeThePlainPortBesideTlsOnlyOnRequest(String values, boolean isListed)
+      throws IOException {
+    String service =
+        charts.nodes(values).replaceFirst("(?s).*?name: \\S+-api\\n(.*?)\\n---.*", "$1");
+
+    assertThat(service).doesNotContain("kind:").contains("targetPort: http");
+    assertThat(service.contains("{name: http,")).isEqualTo(isListed);
+  }
+
   @Test
   void shouldReadTheReceiversOfAlertsFromASecret() throws IOException {
     assertThat(charts.nodes()).doesNotContain("PHIAL_ALERTS_RECEIVERS_FILE");

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Installs the chart in every way, and checks that its keys stay the same. */
 @OnKubernetes
 class KeysIT {
-  private static final String ONE = "replicas: 1\nservices: {api: {type: NodePort}}\n";
+  private static final String ONE = "replicas: 1\nservices: {api: {type: NodePort, plain: true}}\n";
   private TestCluster cluster;
 
   @BeforeAll

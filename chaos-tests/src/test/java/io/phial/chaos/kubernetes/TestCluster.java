@@ -146,7 +146,7 @@ final class TestCluster {
 
   /** Installs or upgrades the chart, and waits until its answers are whole. */
   void install(String values) throws Exception {
-    String api = "--set services.api.type=NodePort";
+    String api = "--set services.api.type=NodePort,services.api.plain=true";
     helm("upgrade --install phial -n phial " + api, CHART, "-f", file(values));
     awaitPhial();
   }
