@@ -176,7 +176,11 @@ class SecurityClaims {
         lab.oldKeys("works"));
     // Every client beats once more, so one that was locked out loses its registration.
     Thread.sleep(11_000);
-    long lost = connections(lab) - connections + Math.max(0, registered - lab.sum("registered"));
+    // A connection ends with the key that signed its token, so each client connects again once.
+    long connected = clients - clients / AttackLab.PROTOCOLS.size();
+    long lost =
+        Math.max(0, connections(lab) - connections - connected)
+            + Math.max(0, registered - lab.sum("registered"));
     claims.none(
         String.format(
             Locale.ROOT,
