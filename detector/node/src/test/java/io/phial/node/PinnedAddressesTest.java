@@ -2,13 +2,16 @@ package io.phial.node;
 
 import static io.phial.node.NodeFixture.freePort;
 import static io.phial.node.NodeFixture.until;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.phial.node.cli.CommandLineFixture;
 import io.phial.node.cli.Main;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -44,20 +47,20 @@ class PinnedAddressesTest {
         });
     page.start();
     String url = "http://shop.test:" + page.getAddress().getPort() + "/";
-    String[] expect = {"expect", "shop", "--url", url, "--every", "200ms"};
+    String[] expect = {"expect", "shop", "--url", url, "--every", "1h"};
     Files.writeString(dir.resolve("hosts"), "203.0.113.5 shop.test\n");
     try {
       try (Program node = startNode(url)) {
         until("the probe", () -> phial(expect).contains("not in probe.networks"));
-        until("its call", () -> phial("explain", "listed").contains("not in probe.networks"));
+        until("a call of each probe", () -> failedCalls() >= 2);
         node.signal("TERM");
         node.exit();
       }
       Files.writeString(dir.resolve("hosts"), "127.0.0.1 shop.test\n");
 
       try (Program _ = startNode(url)) {
-        until("the refusal", () -> phial("explain", "shop").contains(REFUSAL));
-        until("that of the settings", () -> phial("explain", "listed").contains(REFUSAL));
+        until("the start", () -> phial("expect").contains("listed"));
+        until("a call of each probe", () -> failedCalls() >= 2 || calls.get() > 0);
         assertThat(phial(expect)).contains(REFUSAL);
         assertThat(calls).hasValue(0);
 
@@ -88,6 +91,17 @@ class PinnedAddressesTest {
             "--udp-port=0",
             "--tcp-port=0",
             "--http-port=" + httpPort));
+  }
+
+  private double failedCalls() throws Exception {
+    URI metrics = URI.create("http://127.0.0.1:" + httpPort + "/metrics");
+    try (InputStream text = metrics.toURL().openStream()) {
+      return new String(text.readAllBytes(), UTF_8)
+          .lines()
+          .filter(line -> line.startsWith("phial_probes_total{outcome=\"failed\""))
+          .mapToDouble(line -> Double.parseDouble(line.replaceFirst(".* ", "")))
+          .sum();
+    }
   }
 
   private String phial(String... arguments) {
