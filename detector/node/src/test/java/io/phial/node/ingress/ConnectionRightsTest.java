@@ -166,7 +166,7 @@ class ConnectionRightsTest {
     startTcp();
 
     for (String beat : List.of("HEARTBEAT", "HEARTBEAT\n", "HEARTBEAT interval=1s\n")) {
-      assertThat(read(open(beat), 200)).contains("ERR unauthorized");
+      assertThat(read(open(beat), 200)).startsWith("ERR unauthorized");
     }
     assertThat(sink.calls).isEmpty();
   }

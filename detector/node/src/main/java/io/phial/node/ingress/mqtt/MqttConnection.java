@@ -453,7 +453,7 @@ final class MqttConnection extends RequestReplyConnection {
     }
   }
 
-  /** Clients take "not authorized" for final, and would not come back. */
+  /** Unlike "not authorized", this code says that a new connection may succeed. */
   @Override
   protected void onDismissed(String why) {
     end(Disconnect.MAXIMUM_CONNECT_TIME);

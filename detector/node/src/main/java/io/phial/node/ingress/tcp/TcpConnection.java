@@ -272,6 +272,9 @@ final class TcpConnection extends ClientConnection
 
   void deny(String id, Denial denial) {
     counters().denied(id, address(), denial);
+    if (denial.kind() == Denial.Kind.MISSING) {
+      answer = null; // A client that reads only three bytes must not get its ACK.
+    }
     say("ERR " + denial.text() + "\n");
     send(false);
   }
