@@ -176,8 +176,8 @@ class SecurityClaims {
         lab.oldKeys("works"));
     // Every client beats once more, so one that was locked out loses its registration.
     Thread.sleep(11_000);
-    // A connection ends with the key that signed its token, so each client connects again once.
-    long connected = clients - clients / AttackLab.PROTOCOLS.size();
+    // Each TCP, WebSocket and MQTT client connects again once, when its token's key is retired.
+    long connected = 3L * clients / AttackLab.PROTOCOLS.size();
     long lost =
         Math.max(0, connections(lab) - connections - connected)
             + Math.max(0, registered - lab.sum("registered"));
