@@ -30,6 +30,9 @@ public record Worker(ApplicationContext context) implements CommandLineRunner {
       new VirtualThreadTaskExecutor().execute(() -> System.exit(1));
     }
     while (System.in.read() >= 0) {
+      if (context.getEnvironment().containsProperty("exit-on-input")) {
+        System.exit(0);
+      }
       AvailabilityChangeEvent.publish(context, LivenessState.BROKEN);
     }
   }

@@ -50,7 +50,7 @@ final class ExitStatus {
     }
   }
 
-  /** Null before an exit, and if the application gives the JDK's log to another library. */
+  /** A signal has a status too. Null before an exit, or if another library gets the JDK's log. */
   static @Nullable Integer get() {
     return FIRST.get();
   }

@@ -115,11 +115,10 @@ final class PhialRunListener implements SpringApplicationRunListener {
         // Boot tells no listener of this failure; it only closes the context.
         if (isCalledFrom(SpringApplication.class.getName() + ".handleRunFailure")) {
           reporter.fail(new IllegalStateException("a listener of ApplicationReadyEvent failed"));
-        } else if (status != null && status != 0) {
-          reporter.fail(new IllegalStateException("System.exit(" + status + ")"));
-        } else if (status == null && isSystemExit()) {
-          reporter.fail(
-              new IllegalStateException("System.exit, with a code that Java does not tell"));
+        } else if (isSystemExit() && (status == null || status != 0)) {
+          String code =
+              status == null ? ", with a code that Java does not tell" : "(" + status + ")";
+          reporter.fail(new IllegalStateException("System.exit" + code));
         } else if (failureOfMain != null && isAnyThreadIn("java.lang.Shutdown.shutdown(")) {
           reporter.fail(failureOfMain);
         } else {

@@ -186,8 +186,12 @@ class StarterIT {
 
     application(boot, "plain", "worker.Worker", List.of(nodes, "--plain-exit=7"))
         .awaitVerdict("DEAD.*System.exit\\(7\\)");
-    application(boot, "zero", "worker.Worker", List.of(nodes, "--plain-exit=0"))
-        .awaitVerdict("LEFT");
+    Program done =
+        application(boot, "done", "worker.Worker", List.of(nodes, "--exit-on-input=true"));
+    done.awaitVerdict("ALIVE");
+    done.process.getOutputStream().write(0);
+    done.process.getOutputStream().flush();
+    done.awaitVerdict("LEFT");
     application(boot, "virtual", "worker.Worker", List.of(nodes, "--virtual-exit=true"))
         .awaitVerdict("DEAD.*System.exit");
 
