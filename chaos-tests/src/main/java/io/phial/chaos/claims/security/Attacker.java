@@ -282,6 +282,9 @@ public final class Attacker {
     for (String node : nodes) {
       RawClients wire = wire(node, shop.token(), false);
       oldKey("signing key at " + node, RawClients.isOk(wire.http("GET /v1/nodes")));
+      // A node takes a signed hello only once it has seen the client's ticket.
+      byte[] beat = BeatCodec.beat(own.key(), own.session(), 1);
+      wire.send(RawClients.BEATS, SessionTickets.attach(own.ticket(), beat));
       oldKey("client secret at " + node, wire.hello(OWN, own.key()));
       oldKey("gossip key at " + node, PeerPortAttacks.gossips(wire, oldKeys));
       for (int port : List.of(RawClients.HAZELCAST, RawClients.BUS)) {
