@@ -214,7 +214,13 @@ class BrokerConnectorTest {
   @Test
   void shouldPublishOnlyTheVerdictsOfItsDevicesByDefault() throws Exception {
     broker("allow_anonymous true");
-    PhialNode node = node(Map.of("probe.targets", "db tcp://127.0.0.1:1 interval=200ms"));
+    PhialNode node =
+        node(
+            Map.of(
+                "mqtt.broker.topics",
+                "tele/{id}/# interval=1m",
+                "probe.targets",
+                "db tcp://127.0.0.1:1 interval=200ms"));
     Program watcher = device("watcher");
     untilLast(node, "db", "DEAD");
     publish("tele/db/STATE -m 1");
