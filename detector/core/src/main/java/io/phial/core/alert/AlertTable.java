@@ -246,7 +246,7 @@ public final class AlertTable {
       Objects.requireNonNull(watched, "watched");
       Objects.requireNonNull(toExplain, "toExplain");
       Objects.requireNonNull(groups, "groups");
-      Objects.requireNonNull(grouped, "grouped");
+      grouped = Objects.requireNonNullElse(grouped, Set.of());
     }
   }
 

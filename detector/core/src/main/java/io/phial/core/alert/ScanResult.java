@@ -176,7 +176,7 @@ public record ScanResult(
     members = Map.copyOf(members);
     blindness = List.copyOf(blindness);
     doubted = Map.copyOf(Objects.requireNonNullElse(doubted, Map.of()));
-    expired = Map.copyOf(expired);
+    expired = Map.copyOf(Objects.requireNonNullElse(expired, Map.of()));
   }
 
   /** Creates a result without expired clients. */

@@ -1,6 +1,5 @@
 package io.phial.node.api;
 
-import io.phial.node.probe.PinnedAddresses;
 import io.phial.node.admin.Expectations;
 import io.phial.node.api.ExpectationsApi.Outcome;
 import io.phial.node.auth.Rights;
@@ -13,6 +12,7 @@ import io.phial.node.ingress.BeatUrlParameters.InvalidParameterException;
 import io.phial.node.ingress.HttpProblem;
 import io.phial.node.limits.FairQueue;
 import io.phial.node.outbound.ProbeAllowList;
+import io.phial.node.probe.PinnedAddresses;
 import io.phial.node.probe.ProbeExecutor;
 import io.phial.node.replication.NotDurableException;
 import io.vertx.core.Future;

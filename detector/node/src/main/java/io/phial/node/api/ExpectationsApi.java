@@ -1,6 +1,5 @@
 package io.phial.node.api;
 
-import io.phial.node.probe.PinnedAddresses;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.node.admin.AdminWriter;
@@ -11,6 +10,7 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.limits.FairQueue;
+import io.phial.node.probe.PinnedAddresses;
 import io.phial.node.replication.NotDurableException;
 import io.phial.node.replication.StorageQuota;
 import io.phial.node.routing.ReportSink;

@@ -480,8 +480,8 @@ public final class Settings {
               ValueTypes.duration("0s", "7d"),
               DurationText.exact(ShardOptions.defaults().deadRetentionNanos()))
           .help(
-              "How long a DEAD or LEFT client stays listed. Expected clients and DEAD jobs "
-                  + "stay longer. Each listed client takes memory.");
+              "How long a DEAD or LEFT client stays listed. Expected clients, DEAD jobs and "
+                  + "clients with an open alert stay longer. Each listed client takes memory.");
   static final Setting<Secret> CLIENTS_SECRET =
       option("clients.secret", ValueTypes.hex(), "")
           .help(
