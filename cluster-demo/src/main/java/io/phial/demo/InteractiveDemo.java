@@ -158,9 +158,9 @@ final class InteractiveDemo {
     for (Faults.Row fault : panel.faults.rows(0)) {
       narrator.say("  broken on purpose, until you heal it on the page: " + fault.target());
     }
-    narrator.say("query: curl -s " + url + "/v1/nodes");
-    narrator.say("       curl -s '" + url + "/v1/clients?limit=5'");
-    narrator.say("       curl -sN " + url + "/v1/events");
+    narrator.say("query: curl -s -m 10 " + url + "/v1/nodes");
+    narrator.say("       curl -s -m 10 '" + url + "/v1/clients?limit=5'");
+    narrator.say("       curl -sN -m 600 " + url + "/v1/events");
     narrator.say("crash: kill -9 " + first.process().pid() + "    # or -STOP, later -CONT");
     narrator.say("beat:  printf HEARTBEAT | nc " + NodePorts.HOST + " " + first.ports().tcp());
     narrator.say("quit:  Ctrl-C");
