@@ -55,7 +55,7 @@ class DurationOrderTest {
           EjectionService.TIMEOUT < ProtocolTimes.EJECTION_ANSWER_MILLIS
           AdminWriter.BEGIN_NANOS_MAX < http.query-timeout
           http.query-timeout < ApiOptions.TIMEOUT
-          ExpectationsApi.FIRST_CALL_SECONDS_MAX < ApiOptions.TIMEOUT
+          ExpectEndpoint.FIRST_CALL_SECONDS_MAX < ApiOptions.TIMEOUT
           ClusterSummary.RELAY_AFTER_MILLIS < ClusterSummary.WAIT_MILLIS
           UdpRegistrations.GATHER_NANOS_MAX < ProtocolOptions.ACK_TIMEOUT_NANOS_MAX
           # A handover ends before the next owner or the stopping node gives up.

@@ -377,6 +377,9 @@ class OpenApiPropertyTest {
       uri.add("id=" + id);
     }
     byte[] body = new byte[operation.getRequestBody() == null ? 0 : call.bodyBytes()];
+    if (operation.getOpenAPIPath().startsWith("/v1/admin/")) {
+      request.setHeader("authorization", NodeFixture.asOwnUser(node));
+    }
     return request
         .uri(URI.create(uri.toString()))
         .method(operation.getHttpMethod().name(), HttpRequest.BodyPublishers.ofByteArray(body))

@@ -50,8 +50,9 @@ public final class AdminToken {
   public void save(String dataDirectory) throws IOException {
     Path path;
     if (dataDirectory.isEmpty()) {
-      path = Files.createTempDirectory("phial-").resolve(FILE_NAME);
-      path.getParent().toFile().deleteOnExit();
+      Path directory = Files.createTempDirectory("phial-");
+      directory.toFile().deleteOnExit();
+      path = directory.resolve(FILE_NAME);
       path.toFile().deleteOnExit();
     } else {
       path = Path.of(dataDirectory, FILE_NAME).toAbsolutePath();

@@ -404,7 +404,7 @@ class QueryCommandsTest {
     "ALIVE, 300000, 5400000, 0, becomes SUSPECT in 5m and DEAD in 1h30m.",
     "SUSPECT, -1, 2500, 3, becomes DEAD in 2.5s.",
     "SUSPECT, -1, -1, 3, about to become DEAD",
-    "DEAD, -1, -1, 4, forgets it",
+    "DEAD, -1, -1, 4, stays listed",
     "LEFT, -1, -1, 5, forgets it",
     "UNKNOWN, 1, 2, 6, One beat makes it ALIVE."
   })
