@@ -63,6 +63,8 @@ class RestartPageIT {
     page.stop();
     stoppedMillis = System.currentTimeMillis();
     browser.await("#connection[data-state=stale]");
+    browser.until(
+        "a downtime worth listing", () -> System.currentTimeMillis() - stoppedMillis > 2_000);
     page.start();
     browser.until("whole counts", () -> !page.get("/v1/expectations").path("partial").asBoolean());
     browser.await("#connection[data-state=live]");
@@ -92,7 +94,7 @@ class RestartPageIT {
   @Test
   void shouldListPhialAsDownUntilItMonitorsAgain() throws Exception {
     page.open("/incidents");
-    browser.await("[data-incident=Phial]", "Resolved", "Phial was down", "could not yet tell");
+    browser.await("[data-incident=Phial]", "Resolved", "Phial was down");
     page.look("downtime");
 
     long blindUntilMillis = 0;

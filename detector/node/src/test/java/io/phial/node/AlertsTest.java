@@ -141,8 +141,9 @@ class AlertsTest {
     return last.get(0);
   }
 
-  private void untilUnlisted(PhialNode node, String id) throws Exception {
-    until(id, () -> call(node, "GET", "/v1/clients/" + id, "").statusCode() == 404);
+  private void untilPastRetention(PhialNode node, String id) throws Exception {
+    until(
+        id, () -> NodeFixture.json(node, "/v1/clients/" + id).path("silenceMs").asLong() > 10_000);
   }
 
   @Test
@@ -298,7 +299,7 @@ class AlertsTest {
   }
 
   @Test
-  void shouldKeepTheAlertOfAnUnlistedClientWhenAllNodesRestart() throws Exception {
+  void shouldKeepTheAlertOfAClientPastItsRetentionWhenAllNodesRestart() throws Exception {
     int port = cluster(0);
     start("n1", port);
     start("n2", port + 2);
@@ -308,7 +309,7 @@ class AlertsTest {
     crash(running.get(0), "gone");
     crash(running.get(0), "back");
     var before = untilOpen(running.get(1), "client:gone", "client:back").get("client:gone");
-    untilUnlisted(running.get(0), "gone");
+    untilPastRetention(running.get(0), "gone");
     stop();
 
     // The evaluating node has lost its disk, and changes its empty copy before the other starts.
@@ -500,7 +501,7 @@ class AlertsTest {
       receiver.untilHeard("back", "open");
       crash(last, "gone");
       before = untilOpen(last, "client:gone", "client:back").get("client:gone");
-      untilUnlisted(last, "gone");
+      untilPastRetention(last, "gone");
     }
 
     until("n2 to evaluate", () -> metric(next, "phial_alerts_evaluating") == 1);

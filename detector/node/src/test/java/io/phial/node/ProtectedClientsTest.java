@@ -352,7 +352,11 @@ class ProtectedClientsTest {
         new Rights("s", List.of(), List.of(), true, System.currentTimeMillis() + HOUR_MILLIS);
     String token = "--token-file=" + write("cli", ISSUER.issue(none));
     assertThat(errorOf("members", api)).hasLineCount(1).contains("untrusted", "--ca-file");
-    assertThat(errorOf("watch", api, ca)).hasLineCount(1).contains("unauthorized", "--token-file");
+    // Without any token, the node's own user would get in.
+    String wrong = "--token-file=" + write("wrong", "a.b.c");
+    assertThat(errorOf("watch", api, ca, wrong))
+        .hasLineCount(1)
+        .contains("unauthorized", "--token-file");
     assertThat(errorOf("clients", api, ca, token)).hasLineCount(1).contains("forbidden", "--read");
     write("cli", token("shop/", HOUR_MILLIS));
     assertThat(errorOf("check", "n1", api, ca, token)).isEmpty();

@@ -161,7 +161,8 @@ final class ClientsCommand extends QueryCommand {
       String name = key.toString();
       if (client.is("former") && UNKNOWN_OF_FORMER.contains(name)) {
         continue;
-      } else if (name.endsWith("Ms")) {
+      }
+      if (name.endsWith("Ms")) {
         table.row(name.substring(0, name.length() - 2), client.duration(name));
       } else if (!name.equals("history")) {
         table.row(name, client.text(name));

@@ -355,8 +355,9 @@ class SecretLeaksTest {
         assertThat(mode(file)).as("%s", file).isEqualTo("rw-------");
         Files.writeString(file, "damaged".repeat(100));
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-rw-rw-"));
-        Files.copy(file, Path.of(file + ".damaged-2"), StandardCopyOption.COPY_ATTRIBUTES);
       }
+      Path database = data.resolve(PrivateFiles.DATABASE);
+      Files.copy(database, Path.of(database + ".damaged-2"), StandardCopyOption.COPY_ATTRIBUTES);
     }
     Process node = node(new HashMap<>(), freePort(), stored);
     node.destroy();

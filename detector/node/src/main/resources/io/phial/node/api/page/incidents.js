@@ -137,7 +137,7 @@ async function downtimes(past, from) {
     if (cause === "DOWN") stretches.at(-1).stoppedMs += until - since;
   }
   const all = stretches
-    .filter(({ since, stoppedMs }) => stoppedMs >= 1000 && (since > from || before.entries.length > 0))
+    .filter(({ since, until, stoppedMs }) => stoppedMs > 0 && until - since >= 1000 && (since > from || before.entries.length > 0))
     .map(({ since, until, stoppedMs }) => {
       const isOpen = now - until < GAP_PAUSE_MS;
       const blindMs = until - since - stoppedMs;
