@@ -513,6 +513,7 @@ class AlertsTest {
     receiver.untilHeard("back", "closed");
     receiver.untilHeard("new", "open");
     receiver.untilHeard("n1", "open");
+    token = NodeFixture.asOwnUser(last).substring("Bearer ".length());
     forget(last, "n1");
     untilOpen(last, "client:gone", "client:new");
     assertThat(metric(last, "phial_alerts_evaluating")).isZero();

@@ -387,10 +387,6 @@ class RevocationTest {
     return "" + (char) (text.length() / 256) + (char) (text.length() % 256) + text;
   }
 
-  private static String text(byte[] bytes) {
-    return new String(bytes, ISO_8859_1);
-  }
-
   /** Reads up to the given end. Appends {@link #CLOSED} if the connection ends first. */
   private static String exchange(Socket socket, String request, String end) throws IOException {
     StringBuilder reply = new StringBuilder();
