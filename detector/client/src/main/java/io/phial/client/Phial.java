@@ -498,7 +498,8 @@ public final class Phial implements AutoCloseable {
     /**
      * Sets the times of a job's runs for {@link #startRun}, in place of an interval.
      *
-     * @param expression five fields as in a crontab; the cluster checks them
+     * @param expression five fields as in a crontab, or a line of a systemd timer such as {@code
+     *     OnCalendar=daily}; the cluster checks it
      */
     public Builder cron(String expression, ZoneId timeZone) {
       cron =

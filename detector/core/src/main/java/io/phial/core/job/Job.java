@@ -295,7 +295,7 @@ public final class Job {
       return intervalNanos == 0 ? 0 : lateNanos / intervalNanos;
     }
     long millis = clock.epochMillisAt(fromNanos);
-    return cron.countRuns((millis + EARLY_MILLIS) / 60_000, (millis + lateNanos / MILLI) / 60_000);
+    return cron.countRuns(millis + EARLY_MILLIS, millis + lateNanos / MILLI);
   }
 
   private long lateNanosMax() {

@@ -30,9 +30,13 @@ import java.util.Arrays;
  * the tags below follow.
  */
 public final class ClientSpecCodec {
-  /** The texts, and 22 bytes for the longest run time and for the tag and length of each field. */
+  /** The texts, and 23 bytes for the longest run time and for the tag and length of each field. */
   private static final int OPTIONAL_BYTES_MAX =
-      22 + 2 * Cron.CHARS_MAX + ClientTraits.ZONE_CHARS_MAX + ClientTraits.ADDRESS_CHARS_MAX;
+      23
+          + Cron.CALENDAR_CHARS_MAX
+          + Cron.CHARS_MAX
+          + ClientTraits.ZONE_CHARS_MAX
+          + ClientTraits.ADDRESS_CHARS_MAX;
 
   /** Maximum size of an encoded spec. */
   public static final int BYTES_MAX =

@@ -1,90 +1,49 @@
 package io.phial.core.spec;
 
-import static io.phial.common.Bounds.check;
 import static io.phial.common.Nanos.DAY;
 import static io.phial.common.Nanos.SECOND;
 
 import io.phial.common.LruMap;
 import io.phial.protocol.ClientIds;
 import java.time.DateTimeException;
-import java.time.LocalDate;
-import java.time.LocalTime;
+import java.time.Instant;
 import java.time.ZoneId;
-import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cron expression of five fields in a time zone, with the rules of Vixie cron; see crontab(5) and
- * cron(8). It also reads what only Kubernetes accepts: {@code ?} for a star, and {@code 5/10} for a
- * range to the end. Immutable.
+ * The times of a job's runs in a time zone: the five fields of a crontab, or {@value
+ * #CALENDAR_PREFIX} and the calendar events of a systemd timer. Immutable.
  */
 public final class Cron {
-  /** The longest expression, and the longest name of a zone. */
+  /** Starts an expression of systemd.time(7). A semicolon separates the events of one timer. */
+  public static final String CALENDAR_PREFIX = "OnCalendar=";
+
+  /** The longest expression of a crontab, and the longest name of a zone. */
   public static final int CHARS_MAX = 100;
 
-  private static final int DAY_MINUTES = 24 * 60;
-
-  /** Dates and weekdays repeat after 28 years. */
-  private static final int CYCLE_DAYS = 28 * 365 + 7;
+  /** The longest calendar expression, with its prefix. */
+  public static final int CALENDAR_CHARS_MAX = 200;
 
   /** No expression has longer between two runs. */
-  public static final long GAP_NANOS_MAX = CYCLE_DAYS * DAY;
-
-  /** No change of daylight saving time moves the clocks further. */
-  private static final int SHIFT_MINUTES_MAX = 120;
-
-  private static final String BOUND = "five fields such as 0 3 * * 1-5";
-  private static final Pattern ITEM =
-      Pattern.compile("(?:[*?](?:-\\w+)?|(\\w+)(?:-(\\w+))?)(?:/(\\d{1,9}))?");
-  private static final List<String> MONTHS =
-      List.of("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec");
-  private static final List<String> WEEKDAYS =
-      List.of("sun", "mon", "tue", "wed", "thu", "fri", "sat");
-  private static final ZonedDateTime EPOCH = LocalDate.EPOCH.atStartOfDay(ZoneOffset.UTC);
-  private static final Map<String, String> NICKNAMES =
-      Map.of(
-          "@hourly", "0 * * * *",
-          "@daily", "0 0 * * *",
-          "@midnight", "0 0 * * *",
-          "@weekly", "0 0 * * 0",
-          "@monthly", "0 0 1 * *",
-          "@yearly", "0 0 1 1 *",
-          "@annually", "0 0 1 1 *");
+  public static final long GAP_NANOS_MAX = RunGaps.CYCLE_DAYS * DAY;
 
   private static final Map<List<String>, Cron> RECENT =
       Collections.synchronizedMap(new LruMap<>(4_096));
 
   private final String expression;
-  private final ZoneId zone;
   private final String zoneName;
-
-  // One bit for each value of a field.
-  private final long minutes;
-  private final long hours;
-  private final long days;
-  private final long months;
-  private final long weekdays;
-
-  /** If neither day field starts with a star, one of them is enough. */
-  private final boolean isEitherDay;
-
-  /** A fixed time runs once when the clocks change. Any other runs whenever the clock shows it. */
-  private final boolean isFixedTime;
-
-  private long gapMinutesMin = Long.MAX_VALUE;
-  private long gapMinutesMax;
+  private final RunTimes times;
 
   /**
-   * Returns an expression, which many jobs may share. Reading one takes about a millisecond.
+   * Returns an expression, which many jobs may share.
    *
-   * @throws IllegalArgumentException with a message for the user
+   * @param zone a name such as Europe/Berlin. A zone in a calendar expression wins over it.
+   * @throws IllegalArgumentException with a message for the user. For a calendar expression, it
+   *     starts with {@code on-calendar}.
    */
   public static Cron of(String expression, String zone) {
     List<String> key = List.of(expression, zone);
@@ -96,236 +55,60 @@ public final class Cron {
     return known;
   }
 
-  /**
-   * Reads an expression.
-   *
-   * @param zone a name such as Europe/Berlin
-   * @throws IllegalArgumentException with a message for the user
-   */
   Cron(String expression, String zone) {
     this.expression = expression;
     this.zoneName = zone;
-    this.zone = zone(zone);
-    String shown = ClientIds.printable(expression);
-    check(expression.length() <= CHARS_MAX, "cron", "at most " + CHARS_MAX + " characters", shown);
-    String text = NICKNAMES.getOrDefault(expression, expression).toLowerCase(Locale.ROOT);
-    String[] words = text.split("[ \\t]+", -1);
-    check(words.length == 5, "cron", BOUND, shown);
-    minutes = bits(words[0], 0, 59, List.of());
-    hours = bits(words[1], 0, 23, List.of());
-    days = bits(words[2], 1, 31, List.of());
-    months = bits(words[3], 1, 12, MONTHS);
-    long week = bits(words[4], 0, 7, WEEKDAYS);
-    weekdays = week | (week & 1) << 7;
-    isFixedTime = !isStar(words[0]) && !isStar(words[1]);
-    isEitherDay = !isStar(words[2]) && !isStar(words[4]);
-    check(
-        measureGaps(),
-        "cron",
-        "due on a date that exists, with ranges that rise, as in 5-7 for Friday to Sunday",
-        shown);
+    times =
+        expression.startsWith(CALENDAR_PREFIX)
+            ? new OnCalendar(
+                expression.substring(CALENDAR_PREFIX.length()), zone("on-calendar tz", zone))
+            : new Crontab(expression, zone("tz", zone));
   }
 
-  private static boolean isStar(String field) {
-    return field.startsWith("*") || field.startsWith("?");
-  }
-
-  private static ZoneId zone(String name) {
+  private static ZoneId zone(String setting, String name) {
     try {
       return ZoneId.of(name);
     } catch (DateTimeException e) {
       throw new IllegalArgumentException(
-          "tz must be a time zone such as Europe/Berlin, was " + ClientIds.printable(name), e);
+          setting + " must be a time zone such as Europe/Berlin, was " + ClientIds.printable(name),
+          e);
     }
   }
 
-  /**
-   * Reads a field. As in cron, a range that falls holds nothing, and a step may exceed its range.
-   */
-  private long bits(String field, int first, int last, List<String> names) {
-    long bits = 0;
-    for (String item : field.replaceAll("^,+|,+$", "").split(",+", -1)) {
-      Matcher parts = ITEM.matcher(item.replaceAll("\\+(?=\\d)", ""));
-      require(parts.matches());
-      int step = parts.group(3) == null ? 1 : Integer.parseInt(parts.group(3));
-      int from = parts.group(1) == null ? first : value(parts.group(1), first, names);
-      int to = from;
-      if (parts.group(2) != null) {
-        to = value(parts.group(2), first, names);
-      } else if (parts.group(1) == null || parts.group(3) != null) {
-        // The week ends with Saturday, although 7 is another name of Sunday.
-        to = names.equals(WEEKDAYS) ? Math.max(from, last - 1) : last;
-      }
-      require(step > 0 && Math.min(from, to) >= first && Math.max(from, to) <= last);
-      for (int value = from; value <= to; value += step) {
-        bits |= 1L << value;
-      }
-    }
-    return bits;
-  }
-
-  /** Of a name, only the first three letters count. */
-  private int value(String word, int first, List<String> names) {
-    if (word.matches("\\d{1,9}")) {
-      return Integer.parseInt(word);
-    }
-    require(word.matches("[a-z]{3,}") && names.contains(word.substring(0, 3)));
-    return first + names.indexOf(word.substring(0, 3));
-  }
-
-  private void require(boolean isWellFormed) {
-    check(isWellFormed, "cron", BOUND, ClientIds.printable(expression));
-  }
-
-  private static boolean has(long bits, long value) {
-    return (bits >>> value & 1) != 0;
-  }
-
-  private boolean isRunDay(long epochDay) {
-    LocalDate date = LocalDate.ofEpochDay(epochDay);
-    boolean isDay = has(days, date.getDayOfMonth());
-    boolean isWeekday = has(weekdays, date.getDayOfWeek().getValue());
-    return has(months, date.getMonthValue())
-        && (isEitherDay ? isDay || isWeekday : isDay && isWeekday);
-  }
-
-  private boolean isRunTime(long minuteOfDay) {
-    return has(hours, minuteOfDay / 60) && has(minutes, minuteOfDay % 60);
-  }
-
-  /**
-   * Measures the times between runs on one day, and between the days of a whole cycle. Returns
-   * false if there is no run.
-   */
-  private boolean measureGaps() {
-    int first = -1;
-    int last = -1;
-    for (int minute = 0; minute < DAY_MINUTES; minute++) {
-      if (isRunTime(minute)) {
-        if (first < 0) {
-          first = minute;
-        } else {
-          onGap(minute - last);
-        }
-        last = minute;
-      }
-    }
-    int endDay = CYCLE_DAYS;
-    int before = -1;
-    for (int day = 0; first >= 0 && day <= endDay; day++) {
-      if (isRunDay(day)) {
-        if (before >= 0) {
-          onGap((day - before) * DAY_MINUTES - last + first);
-        } else {
-          endDay += day;
-        }
-        before = day;
-      }
-    }
-    return before >= 0;
-  }
-
-  private void onGap(int gapMinutes) {
-    gapMinutesMin = Math.min(gapMinutesMin, gapMinutes);
-    gapMinutesMax = Math.max(gapMinutesMax, gapMinutes);
+  /** Returns whether the expression is that of a systemd timer. */
+  public boolean isCalendar() {
+    return times instanceof OnCalendar;
   }
 
   /** Returns the shortest time between two runs, apart from changes of the clocks. */
   public long gapNanosMin() {
-    return gapMinutesMin * 60 * SECOND;
+    return times.gaps().secondsMin() * SECOND;
   }
 
   /** Returns the longest time between two runs, apart from changes of the clocks. */
-  long gapNanosMax() {
-    return gapMinutesMax * 60 * SECOND;
+  public long gapNanosMax() {
+    return times.gaps().secondsMax() * SECOND;
   }
 
   /** Returns the Unix time of the first run after the given one. Looks 28 years ahead at most. */
   public long nextMillis(long afterMillis) {
-    long offsetSeconds = at(afterMillis).getOffset().getTotalSeconds();
-    // Minutes count the zone's clock. When it goes back, an earlier one may come later.
-    long minute = Math.floorDiv(afterMillis + offsetSeconds * 1000, 60_000) - SHIFT_MINUTES_MAX;
-    long end = minute + (CYCLE_DAYS + 1L) * DAY_MINUTES;
-    long next = end * 60_000;
-    for (; minute <= end; minute++) {
-      int ofDay = Math.floorMod(minute, DAY_MINUTES);
-      if (ofDay == 0 && !isRunDay(Math.floorDiv(minute, DAY_MINUTES))) {
-        minute += DAY_MINUTES - 1;
-      } else if (isRunTime(ofDay) && isRunDay(Math.floorDiv(minute, DAY_MINUTES))) {
-        long millis = runMillis(minute, afterMillis);
-        if (millis > afterMillis) {
-          next = Math.min(next, millis);
-          end = Math.min(end, minute + SHIFT_MINUTES_MAX);
-        }
-      }
-    }
-    return next;
+    return times.nextMillis(afterMillis);
   }
 
-  /**
-   * Counts the runs after one Unix minute, up to and including another. It takes whole hours at
-   * once, and single minutes only where the clocks change.
-   */
-  public long countRuns(long afterMinute, long lastMinute) {
-    long range = lastMinute - afterMinute;
-    long offset = offsetMinutes(lastMinute);
-    // Within a week, the clocks do not change and change back.
-    boolean isPlain =
-        range <= 7 * DAY_MINUTES && offset == offsetMinutes(afterMinute - SHIFT_MINUTES_MAX);
-    if (!isPlain && range > 1) {
-      long middle = afterMinute + range / 2;
-      return countRuns(afterMinute, middle) + countRuns(middle, lastMinute);
-    }
-    long last = lastMinute + offset;
-    long minute = afterMinute + Math.min(offset, offsetMinutes(afterMinute)) + 1;
-    long count = 0;
-    for (long step; range > 0 && minute <= last; minute += step) {
-      step = isPlain ? Math.min(60 - minute % 60, last + 1 - minute) : 1;
-      int runs = Long.bitCount((minutes >>> (minute % 60)) & ((1L << step) - 1));
-      if (runs > 0 && has(hours, minute / 60 % 24) && isRunDay(minute / DAY_MINUTES)) {
-        if (isPlain) {
-          count += runs;
-        } else if (runMillis(minute, afterMinute * 60_000) == lastMinute * 60_000) {
-          return 1;
-        }
-      }
-    }
-    return count;
+  /** Counts the runs after one Unix time, up to and including another. */
+  public long countRuns(long afterMillis, long lastMillis) {
+    return times.countRuns(afterMillis, lastMillis);
   }
 
-  private long offsetMinutes(long epochMinute) {
-    return at(epochMinute * 60_000).getOffset().getTotalSeconds() / 60;
-  }
-
-  /** Returns when a minute of the zone's clock runs. Of two runs, prefers one after the time. */
-  private long runMillis(long minute, long afterMillis) {
-    ZonedDateTime time = shown(minute);
-    for (long later = minute + 1; time == null && isFixedTime; later++) {
-      time = shown(later);
-    }
-    if (time == null) {
-      return afterMillis;
-    }
-    boolean isOver = !isFixedTime && time.toEpochSecond() * 1000 <= afterMillis;
-    return (isOver ? time.withLaterOffsetAtOverlap() : time).toEpochSecond() * 1000;
-  }
-
-  /** Returns when the zone's clock first shows a minute, or null if it skips it. */
-  private @Nullable ZonedDateTime shown(long minute) {
-    LocalDate date = LocalDate.ofEpochDay(Math.floorDiv(minute, DAY_MINUTES));
-    LocalTime wanted = LocalTime.MIN.plusMinutes(minute);
-    ZonedDateTime time = ZonedDateTime.of(date, wanted, zone);
-    return time.toLocalTime().equals(wanted) ? time : null;
-  }
-
-  private ZonedDateTime at(long epochMillis) {
-    return EPOCH.plusSeconds(Math.floorDiv(epochMillis, 1000)).withZoneSameInstant(zone);
-  }
-
-  /** Writes a Unix time for people, as the zone's clock shows it. */
+  /** Writes a Unix time for people, as the clock of the runs shows it. */
   public String text(long epochMillis) {
-    ZonedDateTime time = at(epochMillis);
-    return time.toLocalDate() + " " + time.toLocalTime() + " " + zoneName;
+    ZonedDateTime time =
+        Instant.ofEpochSecond(Math.floorDiv(epochMillis, 1000)).atZone(times.zone());
+    return time.toLocalDate() + " " + time.toLocalTime() + " " + clockName();
+  }
+
+  private String clockName() {
+    return isCalendar() ? times.zone().getId() : zoneName;
   }
 
   /** Returns the expression as it was given. */
@@ -352,6 +135,8 @@ public final class Cron {
 
   @Override
   public String toString() {
-    return "cron " + expression + " in " + zoneName;
+    return isCalendar() && expression.endsWith(" " + clockName())
+        ? expression
+        : (isCalendar() ? "" : "cron ") + expression + " in " + clockName();
   }
 }

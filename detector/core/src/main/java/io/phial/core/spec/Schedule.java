@@ -4,6 +4,7 @@ import static io.phial.common.Bounds.check;
 import static io.phial.common.Nanos.DAY;
 import static io.phial.common.Nanos.HOUR;
 import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
 
 import io.phial.common.DurationText;
 import io.phial.protocol.BeatLine;
@@ -13,12 +14,14 @@ import io.phial.protocol.ClientIds;
  * When a job runs: by a cron expression or at an interval. With neither, a job keeps the schedule
  * that it has. Immutable.
  *
- * @param cron five fields or a nickname such as {@code @daily}; empty for none. {@code @every 1h}
- *     becomes an interval, and {@code @reboot} no schedule.
+ * @param cron five fields, a nickname such as {@code @daily}, or {@value Cron#CALENDAR_PREFIX} and
+ *     calendar events; empty for none. {@code @every 1h} becomes an interval, and {@code @reboot}
+ *     no schedule.
  * @param zone the time zone of the expression. Empty becomes UTC if there is an expression.
  * @param intervalNanos the time between runs, up to 400 days; 0 for none
  * @param graceNanos how late a run may be. 0 becomes the default if there is a schedule: half the
- *     shortest time between runs, for an expression at most an hour.
+ *     shortest time between runs, for an expression at most an hour. Calendar events that are at
+ *     least a minute apart get at least a minute.
  * @param runNanosMax the longest run time. With 0, it is half the shortest time between runs, or
  *     the grace if that is longer, but at most an hour.
  */
@@ -27,6 +30,10 @@ public record Schedule(
   private static final long INTERVAL_NANOS_MAX = 400 * DAY;
 
   private static final long CRON_GRACE_NANOS_MAX = HOUR;
+
+  /** By default, systemd starts a run up to this late; see AccuracySec in systemd.timer(5). */
+  private static final long TIMER_ACCURACY_NANOS = 60 * SECOND;
+
   private static final String EVERY = "@every ";
 
   /** Throws {@link IllegalArgumentException} with a message for the user if a value is invalid. */
@@ -45,13 +52,21 @@ public record Schedule(
     if (!cron.isEmpty()) {
       check(intervalNanos == 0, "interval", "absent with cron", DurationText.exact(intervalNanos));
       zone = zone.isEmpty() ? "UTC" : zone;
-      usualNanos = Math.min(CRON_GRACE_NANOS_MAX, Cron.of(cron, zone).gapNanosMin() / 2);
+      usualNanos = usualGraceNanos(Cron.of(cron, zone));
     } else if (intervalNanos > 0) {
       usualNanos = Math.min(ClientSpec.JOB_NANOS_MAX, ClientSpec.defaultGraceNanos(intervalNanos));
     }
     check(
         zone.isEmpty() || !cron.isEmpty(), "tz", "absent without cron", ClientIds.printable(zone));
     graceNanos = graceNanos > 0 ? graceNanos : usualNanos;
+  }
+
+  private static long usualGraceNanos(Cron times) {
+    long gapNanos = times.gapNanosMin();
+    // A timer that runs more often than its usual accuracy allows has set a finer one.
+    long nanosMin =
+        times.isCalendar() && gapNanos >= TIMER_ACCURACY_NANOS ? TIMER_ACCURACY_NANOS : 0;
+    return Math.clamp(gapNanos / 2, nanosMin, CRON_GRACE_NANOS_MAX);
   }
 
   private static long everyNanos(String cron) {

@@ -60,7 +60,7 @@ final class RunJobCommand implements Callable<Integer> {
       names = "--cron",
       paramLabel = "EXPRESSION",
       description =
-          "The times of the runs as in a crontab, such as '0 3 * * 1-5'. Replaces --every.")
+          "The times of the runs as in a crontab, such as '0 3 * * 1-5', or as in a systemd timer, such as 'OnCalendar=Mon..Fri 03:00'. Replaces --every.")
   private @Nullable String cron;
 
   @Option(

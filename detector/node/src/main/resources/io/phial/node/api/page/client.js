@@ -144,7 +144,7 @@ export class ClientDetail {
   }
 }
 
-const cronOf = ({ intervalReason }) => intervalReason?.match(/^cron .*/)?.[0];
+const cronOf = ({ intervalReason }) => intervalReason?.match(/^(cron |OnCalendar=).*/)?.[0];
 
 const isRetirable = (client) =>
   client?.verdict === "DEAD" ? !client.former : client?.kind === "job" && client.verdict !== "LEFT";

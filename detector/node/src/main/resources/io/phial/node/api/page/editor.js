@@ -223,7 +223,8 @@ const breakable = (text) => text.split(/(?<=\/)/).flatMap((part) => [part, h("wb
 /** @param {Saved} saved */
 function pingUrl(saved) {
   const url = saved.pingUrl ?? new URL(`.${saved.pingPath}`, location.href).href;
-  const cron = saved.schedule?.cron;
+  // A systemd timer has no line in a crontab.
+  const cron = saved.schedule?.cron?.startsWith("OnCalendar=") ? undefined : saved.schedule?.cron;
   return [
     intro(["The ping URL of ", h("span.id", saved.id)], "It is a secret, and is shown only now."),
     h("pre.command", { "data-ping-url": "" }, ...breakable(url)),

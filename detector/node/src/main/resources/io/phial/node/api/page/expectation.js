@@ -43,6 +43,8 @@ export const scopeOf = ({ id, min }) => (min ? groupPrefix(id) : id);
  */
 export function describe({ min, schedule, probe }) {
   if (probe) return `Calls ${probe.url} every ${probe.interval}`;
+  // A zone at the end of a timer's line wins over tz.
+  if (/^OnCalendar=.*[^; ] +[A-Za-z][^; ]*$/.test(schedule?.cron ?? "")) return `Runs at ${schedule?.cron}`;
   if (schedule?.cron) return `Runs at ${schedule.cron} (${schedule.tz})`;
   if (schedule) return schedule.interval ? `Runs every ${schedule.interval}` : "Runs once";
   return min ? `Needs ${count(min, "live client")}` : "Must send heartbeats";

@@ -44,7 +44,7 @@ export const FORMS = {
     about: "The job reports each run to a secret URL. Phial alerts you when a run fails or is missing.",
     id: "jobs/backup",
     fields: [
-      ["cron", "Schedule", "As in a crontab, such as 0 3 * * *, or an interval such as 6h", { required, ...NOT_BLANK }],
+      ["cron", "Schedule", "As in a crontab (0 3 * * *) or a timer (OnCalendar=daily), or an interval (6h)", { required, ...NOT_BLANK }],
       ["tz", "Time zone", "That of the machine that runs the job", { value: localZone() }],
     ],
     more: [

@@ -1,0 +1,277 @@
+package io.phial.core.spec;
+
+import static io.phial.common.Bounds.check;
+import static io.phial.core.spec.ClockPattern.has;
+import static io.phial.core.spec.RunGaps.CYCLE_DAYS;
+
+import io.phial.protocol.ClientIds;
+import java.time.LocalDate;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A cron expression of five fields in a time zone, with the rules of Vixie cron; see crontab(5) and
+ * cron(8). It also reads what only Kubernetes accepts: {@code ?} for a star, and {@code 5/10} for a
+ * range to the end. Immutable.
+ */
+final class Crontab implements RunTimes, ClockPattern {
+  private static final int DAY_MINUTES = 24 * 60;
+
+  /** No change of daylight saving time moves the clocks further. */
+  private static final int SHIFT_MINUTES_MAX = 120;
+
+  private static final String BOUND = "five fields such as 0 3 * * 1-5";
+  private static final Pattern ITEM =
+      Pattern.compile("(?:[*?](?:-\\w+)?|(\\w+)(?:-(\\w+))?)(?:/(\\d{1,9}))?");
+  private static final Pattern BLANKS = Pattern.compile("[ \\t]+");
+  private static final Pattern COMMAS = Pattern.compile(",+");
+  private static final Pattern OUTER_COMMAS = Pattern.compile("^,+|,+$");
+  private static final Pattern PLUS = Pattern.compile("\\+(?=\\d)");
+  private static final Pattern NUMBER = Pattern.compile("\\d{1,9}");
+  private static final Pattern NAME = Pattern.compile("[a-z]{3,}");
+  private static final List<String> MONTHS =
+      List.of("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec");
+  private static final List<String> WEEKDAYS =
+      List.of("sun", "mon", "tue", "wed", "thu", "fri", "sat");
+  private static final ZonedDateTime EPOCH = LocalDate.EPOCH.atStartOfDay(ZoneOffset.UTC);
+  private static final Map<String, String> NICKNAMES =
+      Map.of(
+          "@hourly", "0 * * * *",
+          "@daily", "0 0 * * *",
+          "@midnight", "0 0 * * *",
+          "@weekly", "0 0 * * 0",
+          "@monthly", "0 0 1 * *",
+          "@yearly", "0 0 1 1 *",
+          "@annually", "0 0 1 1 *");
+
+  private final String expression;
+  private final ZoneId zone;
+
+  // One bit for each value of a field.
+  private final long minutes;
+  private final long hours;
+  private final long days;
+  private final long months;
+  private final long weekdays;
+
+  /** If neither day field starts with a star, one of them is enough. */
+  private final boolean isEitherDay;
+
+  /** A fixed time runs once when the clocks change. Any other runs whenever the clock shows it. */
+  private final boolean isFixedTime;
+
+  private final RunGaps gaps;
+
+  /** Throws {@link IllegalArgumentException} with a message for the user. */
+  Crontab(String expression, ZoneId zone) {
+    this.expression = expression;
+    this.zone = zone;
+    require(expression.length() <= Cron.CHARS_MAX, "at most " + Cron.CHARS_MAX + " characters");
+    String text = NICKNAMES.getOrDefault(expression, expression).toLowerCase(Locale.ROOT);
+    String[] words = BLANKS.split(text, -1);
+    require(words.length == 5);
+    minutes = bits(words[0], 0, 59, List.of());
+    hours = bits(words[1], 0, 23, List.of());
+    days = bits(words[2], 1, 31, List.of());
+    months = bits(words[3], 1, 12, MONTHS);
+    long week = bits(words[4], 0, 7, WEEKDAYS);
+    weekdays = week | (week & 1) << 7;
+    isFixedTime = !isStar(words[0]) && !isStar(words[1]);
+    isEitherDay = !isStar(words[2]) && !isStar(words[4]);
+    gaps = RunGaps.ofCycle(List.of(this));
+    require(
+        gaps.secondsMax() > 0,
+        "due on a date that exists, with ranges that rise, as in 5-7 for Friday to Sunday");
+  }
+
+  private static boolean isStar(String field) {
+    return field.startsWith("*") || field.startsWith("?");
+  }
+
+  /**
+   * Reads a field. As in cron, a range that falls holds nothing, and a step may exceed its range.
+   */
+  private long bits(String field, int first, int last, List<String> names) {
+    long bits = 0;
+    for (String item : COMMAS.split(OUTER_COMMAS.matcher(field).replaceAll(""), -1)) {
+      Matcher parts = ITEM.matcher(PLUS.matcher(item).replaceAll(""));
+      require(parts.matches());
+      int step = parts.group(3) == null ? 1 : Integer.parseInt(parts.group(3));
+      int from = parts.group(1) == null ? first : value(parts.group(1), first, names);
+      int to = from;
+      if (parts.group(2) != null) {
+        to = value(parts.group(2), first, names);
+      } else if (parts.group(1) == null || parts.group(3) != null) {
+        // The week ends with Saturday, although 7 is another name of Sunday.
+        to = names.equals(WEEKDAYS) ? Math.max(from, last - 1) : last;
+      }
+      require(step > 0 && Math.min(from, to) >= first && Math.max(from, to) <= last);
+      for (int value = from; value <= to; value += step) {
+        bits |= 1L << value;
+      }
+    }
+    return bits;
+  }
+
+  /** Of a name, only the first three letters count. */
+  private int value(String word, int first, List<String> names) {
+    if (NUMBER.matcher(word).matches()) {
+      return Integer.parseInt(word);
+    }
+    require(NAME.matcher(word).matches() && names.contains(word.substring(0, 3)));
+    return first + names.indexOf(word.substring(0, 3));
+  }
+
+  private void require(boolean isWellFormed) {
+    require(isWellFormed, BOUND);
+  }
+
+  private void require(boolean holds, String bound) {
+    if (!holds) {
+      check(false, "cron", bound, ClientIds.printable(expression));
+    }
+  }
+
+  @Override
+  public boolean hasMonth(int year, int month) {
+    return has(months, month);
+  }
+
+  @Override
+  public long days(int length, int firstWeekday) {
+    long onWeekdays = ClockPattern.daysOn(weekdays, firstWeekday);
+    return ClockPattern.allDays(length) & (isEitherDay ? days | onWeekdays : days & onWeekdays);
+  }
+
+  @Override
+  public long hours() {
+    return hours;
+  }
+
+  @Override
+  public long minutes() {
+    return minutes;
+  }
+
+  @Override
+  public long seconds() {
+    return 1;
+  }
+
+  @Override
+  public RunGaps gaps() {
+    return gaps;
+  }
+
+  @Override
+  public ZoneId zone() {
+    return zone;
+  }
+
+  private boolean isRunDay(long epochDay) {
+    LocalDate date = LocalDate.ofEpochDay(epochDay);
+    boolean isDay = has(days, date.getDayOfMonth());
+    boolean isWeekday = has(weekdays, date.getDayOfWeek().getValue());
+    return has(months, date.getMonthValue())
+        && (isEitherDay ? isDay || isWeekday : isDay && isWeekday);
+  }
+
+  private boolean isRunTime(long minuteOfDay) {
+    return has(hours, minuteOfDay / 60) && has(minutes, minuteOfDay % 60);
+  }
+
+  @Override
+  public long nextMillis(long afterMillis) {
+    long offsetSeconds = at(afterMillis).getOffset().getTotalSeconds();
+    // Minutes count the zone's clock. When it goes back, an earlier one may come later.
+    long minute = Math.floorDiv(afterMillis + offsetSeconds * 1000, 60_000) - SHIFT_MINUTES_MAX;
+    long end = minute + (CYCLE_DAYS + 1L) * DAY_MINUTES;
+    long next = end * 60_000;
+    for (; minute <= end; minute++) {
+      int ofDay = Math.floorMod(minute, DAY_MINUTES);
+      if (ofDay == 0 && !isRunDay(Math.floorDiv(minute, DAY_MINUTES))) {
+        minute += DAY_MINUTES - 1;
+      } else if (isRunTime(ofDay) && isRunDay(Math.floorDiv(minute, DAY_MINUTES))) {
+        long millis = runMillis(minute, afterMillis);
+        if (millis > afterMillis) {
+          next = Math.min(next, millis);
+          end = Math.min(end, minute + SHIFT_MINUTES_MAX);
+        }
+      }
+    }
+    return next;
+  }
+
+  @Override
+  public long countRuns(long afterMillis, long lastMillis) {
+    return countMinutes(afterMillis / 60_000, lastMillis / 60_000);
+  }
+
+  /**
+   * Counts the runs after one Unix minute, up to and including another. It takes whole hours at
+   * once, and single minutes only where the clocks change.
+   */
+  private long countMinutes(long afterMinute, long lastMinute) {
+    long range = lastMinute - afterMinute;
+    long offset = offsetMinutes(lastMinute);
+    // Within a week, the clocks do not change and change back.
+    boolean isPlain =
+        range <= 7 * DAY_MINUTES && offset == offsetMinutes(afterMinute - SHIFT_MINUTES_MAX);
+    if (!isPlain && range > 1) {
+      long middle = afterMinute + range / 2;
+      return countMinutes(afterMinute, middle) + countMinutes(middle, lastMinute);
+    }
+    long last = lastMinute + offset;
+    long minute = afterMinute + Math.min(offset, offsetMinutes(afterMinute)) + 1;
+    long count = 0;
+    for (long step; range > 0 && minute <= last; minute += step) {
+      step = isPlain ? Math.min(60 - minute % 60, last + 1 - minute) : 1;
+      int runs = Long.bitCount((minutes >>> (minute % 60)) & ((1L << step) - 1));
+      if (runs > 0 && has(hours, minute / 60 % 24) && isRunDay(minute / DAY_MINUTES)) {
+        if (isPlain) {
+          count += runs;
+        } else if (runMillis(minute, afterMinute * 60_000) == lastMinute * 60_000) {
+          return 1;
+        }
+      }
+    }
+    return count;
+  }
+
+  private long offsetMinutes(long epochMinute) {
+    return at(epochMinute * 60_000).getOffset().getTotalSeconds() / 60;
+  }
+
+  /** Returns when a minute of the zone's clock runs. Of two runs, prefers one after the time. */
+  private long runMillis(long minute, long afterMillis) {
+    ZonedDateTime time = shown(minute);
+    for (long later = minute + 1; time == null && isFixedTime; later++) {
+      time = shown(later);
+    }
+    if (time == null) {
+      return afterMillis;
+    }
+    boolean isOver = !isFixedTime && time.toEpochSecond() * 1000 <= afterMillis;
+    return (isOver ? time.withLaterOffsetAtOverlap() : time).toEpochSecond() * 1000;
+  }
+
+  /** Returns when the zone's clock first shows a minute, or null if it skips it. */
+  private @Nullable ZonedDateTime shown(long minute) {
+    LocalDate date = LocalDate.ofEpochDay(Math.floorDiv(minute, DAY_MINUTES));
+    LocalTime wanted = LocalTime.MIN.plusMinutes(minute);
+    ZonedDateTime time = ZonedDateTime.of(date, wanted, zone);
+    return time.toLocalTime().equals(wanted) ? time : null;
+  }
+
+  private ZonedDateTime at(long epochMillis) {
+    return EPOCH.plusSeconds(Math.floorDiv(epochMillis, 1000)).withZoneSameInstant(zone);
+  }
+}
