@@ -44,7 +44,7 @@ final class SimExpectations {
 
   SimExpectations(SimProcess process) {
     this.process = process;
-    table = new Expectations(process.replicatedStore, List.of(), Story.WITHIN_MILLIS * MILLI);
+    table = new Expectations(process.replicatedStore, Story.WITHIN_MILLIS * MILLI);
   }
 
   /** Begins to pass expectations to the shards. Call it once the replicated store has loaded. */

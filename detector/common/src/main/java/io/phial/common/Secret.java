@@ -31,6 +31,7 @@ public final class Secret {
               + "|[\\p{XDigit}-]{32,}+(?![\\w/.]))");
   private static final Pattern USER = Pattern.compile("(?<=://)\\S+(?=@)|(?<!\\S)[^\\s/]+(?=@)");
   private static final Pattern PATH = Pattern.compile("(://[^\\s/?]*+[/?]|\\?)\\S+");
+  private static final Pattern OPTION = Pattern.compile("(?is)(\\b(?:password|header|secret)=).+");
 
   private final byte[] bytes;
   private final boolean isGenerated;
@@ -58,6 +59,7 @@ public final class Secret {
   /** Prepares refused input for an error. It also masks URL paths and what looks like a key. */
   public static String quote(String input) {
     String text = USER.matcher(KEY.matcher(input).replaceAll(MASK)).replaceAll(MASK);
+    text = OPTION.matcher(text).replaceAll("$1" + MASK);
     return PATH.matcher(text).replaceAll("$1" + MASK);
   }
 

@@ -17,10 +17,13 @@ import io.phial.node.admin.ExpectedClients;
 import io.phial.node.admin.Mutes;
 import io.phial.node.admin.NodeRemoval;
 import io.phial.node.admin.PrefixPurge;
+import io.phial.node.admin.SetApplier;
+import io.phial.node.admin.SettingsApplier;
 import io.phial.node.alert.AlertSender;
 import io.phial.node.alert.AlertService;
 import io.phial.node.alert.HealthSurveyCollector;
 import io.phial.node.api.ExpectationsApi;
+import io.phial.node.api.SetsApi;
 import io.phial.node.auth.Rights;
 import io.phial.node.availability.UptimeRecorder;
 import io.phial.node.cluster.ClusterBackend;
@@ -103,6 +106,8 @@ final class NodeWiring {
   private final ClusterQueries queries;
   private final AlertSender delivery;
   private final Mutes mutes;
+  private final SetApplier sets;
+  private final SettingsApplier settings;
   private final PrefixPurge purge;
   private final Expectations expectations;
   private final ExpectationCounts expectationCounts;
@@ -148,9 +153,7 @@ final class NodeWiring {
     this.replication = replication;
     replicatedStore = replication.replicatedStore;
     database = replication.database;
-    expectations =
-        new Expectations(
-            replicatedStore, config.expectations(), config.get(Settings.EXPECT_WITHIN).toNanos());
+    expectations = new Expectations(replicatedStore, config.get(Settings.EXPECT_WITHIN).toNanos());
     store =
         new ClientStore(
             replicatedStore,
@@ -198,6 +201,15 @@ final class NodeWiring {
             this::saved,
             this::problemTexts);
     mutes = new Mutes(replicatedStore);
+    sets = new SetApplier(replicatedStore, expectations, mutes.recurring());
+    settings =
+        new SettingsApplier(
+            replicatedStore,
+            sets,
+            expectations,
+            mutes.recurring(),
+            config.node().id(),
+            config.declared());
     purge =
         new PrefixPurge(
             replicatedStore,
@@ -243,7 +255,8 @@ final class NodeWiring {
     availability.unheardFrom(new UnheardQuery(queries, replicatedStore::epochMillis));
     delivery.notes(expectations::notesOf);
     expectationCounts =
-        new ExpectationCounts(expectations, certificates, shards, queries, bus, meters);
+        new ExpectationCounts(
+            expectations, settings::hash, certificates, shards, queries, bus, meters);
     machines = new DarkMachineService(vertx, config, bus, queries, status(), gossip, routing);
     ejections = new EjectionService(config.node().id(), bus, queries, gossip, expectations);
     var survey =
@@ -323,6 +336,14 @@ final class NodeWiring {
     return purge;
   }
 
+  SetApplier sets() {
+    return sets;
+  }
+
+  SetsApi setsApi() {
+    return new SetsApi(vertx, sets, expectations, queries, ProbeAllowList.of(config));
+  }
+
   Mutes mutes() {
     return mutes;
   }
@@ -381,6 +402,7 @@ final class NodeWiring {
               "this node has no node.data-dir, so a restart of all nodes may lose the expectations"));
     }
     problems.addAll(Cause.EXPECTATIONS_DIFFER.of(expectationCounts.problems()));
+    problems.addAll(Cause.EXPECTATIONS_DIFFER.of(settings.problems()));
     if (shards.hasLackedRoom()) {
       problems.add(
           new NodeProblem(
@@ -448,6 +470,11 @@ final class NodeWiring {
         .compose(started -> startRecording());
   }
 
+  /** Stores the expectations of the settings, if a majority is there. Never fails. */
+  Future<?> applySettings() {
+    return replication.onCaller(settings.start(expectationCounts::doSettingsAgree));
+  }
+
   /** Starts to probe, and to retire what is no longer expected. Call once this node has joined. */
   void startProbes() {
     var own =
@@ -476,7 +503,7 @@ final class NodeWiring {
 
   /** Takes the receivers and the expectations of new settings. */
   void reconfigure(NodeConfig next, List<String> needRestart) {
-    expectations.reload(next.expectations());
+    settings.reload(next.declared());
     delivery.reconfigure(next.delivery());
     awaitingRestart = needRestart;
   }

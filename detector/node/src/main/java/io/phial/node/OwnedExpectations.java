@@ -24,9 +24,9 @@ import java.util.function.Predicate;
  * Acts on the expectations whose ids this node owns. It hands their probes to the probe scheduler,
  * and retires what is no longer expected. Runs on the replicated store's loop.
  *
- * <p>A removal from the settings leaves no trace, and may happen while all nodes are down. A
- * removed probe just falls silent. So the owner writes a fact for each of these when it first sees
- * it, and a fact without its expectation is one to retire.
+ * <p>A removed probe just falls silent. So the owner writes a fact for each probe when it first
+ * sees it, and a fact without its expectation is one to retire. Pruning a set leaves such facts
+ * too.
  *
  * <p>A node that was away may probe what the others have already retired, and so register that
  * client again. So each node that has lately probed an id writes the fact anew when the expectation
@@ -124,7 +124,7 @@ final class OwnedExpectations {
   }
 
   private boolean needsFact(Expectation one) {
-    return one.probe() != null || table.isFromSettings(one.id());
+    return one.probe() != null;
   }
 
   private void retireIfOver(Row fact) {

@@ -155,7 +155,8 @@ public final class PhialNode implements NodeHandle {
         new BackupApi(
             vertx, config.node().id(), replication.replicatedStore, replication.disk::keptSince));
     api.alerts(wiring.alerts()::list);
-    api.mutes(wiring.mutes());
+    api.mutes(wiring.mutes(), wiring.sets());
+    api.sets(wiring.setsApi());
     api.ejections(wiring.ejections()::ask);
     api.purge(wiring.purge());
     if (authenticator instanceof AccessControl access) {
@@ -203,6 +204,7 @@ public final class PhialNode implements NodeHandle {
         })
         .compose(unique -> join())
         .compose(joined -> wiring.routing().whenLoaded())
+        .compose(loaded -> wiring.applySettings().<Void>mapEmpty())
         .onSuccess(joined -> {
           wiring.queries().onStarted(wiring.routing()::isViewOutdated);
           wiring.alerts().start();

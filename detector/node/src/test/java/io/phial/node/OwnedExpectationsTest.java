@@ -115,7 +115,7 @@ class OwnedExpectationsTest {
 
     Node(String id) {
       host = cluster.node(id);
-      table = new Expectations(host.replicatedStore, List.of(), 0);
+      table = new Expectations(host.replicatedStore, 0);
     }
 
     void start() {

@@ -126,4 +126,32 @@ class ReloadTest {
     until("an alert", () -> RecoveryFixture.alerts(node).containsKey("web/0"));
     assertThat(RecoveryFixture.alerts(node)).containsOnlyKeys("web/0");
   }
+
+  @Test
+  void shouldAdoptAJobWithItsUrlAndFollowAReplacedSecret() throws Exception {
+    write("");
+    start();
+    String ping = RecoveryFixture.declareJob(node, "backup");
+    Path secret = Files.writeString(dir.resolve("secret"), "a".repeat(22));
+
+    write(
+        "expectations: [{id: backup, interval: 2h}, {id: sync, interval: 1h, secret-file: "
+            + secret
+            + "}]");
+    until(
+        "the first secret",
+        () -> RecoveryFixture.status(node, "POST", "/ping/" + "a".repeat(22)) == 200);
+    assertThat(RecoveryFixture.status(node, "POST", ping)).isEqualTo(200);
+    assertThat(json(node, "/v1/history?kind=change").findValuesAsText("author"))
+        .contains("the settings of node n1");
+
+    Files.writeString(secret, "b".repeat(23));
+    until(
+        "the second secret",
+        () -> RecoveryFixture.status(node, "POST", "/ping/" + "b".repeat(23)) == 200);
+    assertThat(RecoveryFixture.status(node, "POST", "/ping/" + "a".repeat(22))).isEqualTo(404);
+
+    write("");
+    until("no expectation", () -> expected().isEmpty());
+  }
 }

@@ -23,10 +23,16 @@ public final class ReferencePage {
     }
     String fresh =
         page.substring(0, start) + marker + "\n\n" + content.strip() + "\n\n" + page.substring(end);
+    checkWhole(file, fresh);
+  }
+
+  /** As {@link #check}, for a file that is generated as a whole. */
+  public static void checkWhole(Path file, String fresh) throws IOException {
     if (Boolean.getBoolean("phial.docs.update")) {
       Files.writeString(file, fresh);
-    } else if (!page.equals(fresh)) {
-      throw new AssertionError(name + " is stale; rerun this test with -Dphial.docs.update=true");
+    } else if (!Files.readString(file).equals(fresh)) {
+      throw new AssertionError(
+          file.getFileName() + " is stale; rerun this test with -Dphial.docs.update=true");
     }
   }
 }

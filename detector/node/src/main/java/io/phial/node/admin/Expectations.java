@@ -8,6 +8,7 @@ import io.phial.core.spec.ClientSpec;
 import io.phial.node.admin.AdminWriter.Author;
 import io.phial.node.admin.AdminWriter.RefusedException;
 import io.phial.node.config.AlertAnnotations;
+import io.phial.node.config.DeclaredSet;
 import io.phial.node.config.Expectation;
 import io.phial.node.replication.NotDurableException;
 import io.phial.node.replication.ReplicatedStore;
@@ -34,17 +35,20 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The expectations from the settings and the API. Those from the API are facts, and so is each ping
- * secret. A new secret replaces the old one in a later generation, so no copy can bring that back.
- * The cost of a change does not depend on their number. Thread-safe; no method blocks.
+ * The expectations. Each is a fact, whether it comes from the API or the settings, and so is each
+ * ping secret. A new secret replaces the old one in a later generation, so no copy can bring that
+ * back. The cost of a change does not depend on their number. Thread-safe; no method blocks.
  */
 public final class Expectations {
-  /** The kind of the facts that show which expectations an owner has found in its settings. */
+  /** The kind of the facts that tell an owner to retire a client once it is not expected. */
   public static final String DECLARED = "declared";
 
   private static final String EXPECTATION = StorageQuota.EXPECTATION;
 
-  /** A job's ping secret. Its subject is the job, and its details have the hash. */
+  /**
+   * A job's ping secret. Its subject is the job, and its details have the hash. Its state is {@link
+   * #DECLARED} if a file has given it.
+   */
   private static final String PING = "ping";
 
   /** As version 0.2.0 wrote it: its subject is the hash, and its details name the job. */
@@ -65,19 +69,17 @@ public final class Expectations {
   private final ReplicatedStore replicatedStore;
   private final AdminWriter writer;
   private final long withinNanos;
-  private volatile Map<String, Expectation> ofSettings = Map.of();
-  private volatile Map<String, String> jobsBySecretOfSettings = Map.of();
   private final SortedMap<String, Expectation> all = new ConcurrentSkipListMap<>();
   private final SortedMap<String, Expectation> groups = new ConcurrentSkipListMap<>();
   private final Map<String, String> jobsBySecret = new ConcurrentHashMap<>();
+  private final Set<String> withDeclaredPing = ConcurrentHashMap.newKeySet();
   private final Set<String> unreadable = ConcurrentHashMap.newKeySet();
 
   // Only the replicated store's loop changes anything, and only it uses these.
   private final Map<String, Set<String>> secretsByJob = new HashMap<>();
   private final Map<String, String> pingsByJob = new HashMap<>();
-  private final Map<String, Expectation> ofApi = new HashMap<>();
 
-  private volatile int settingsHash;
+  private volatile boolean awaitsSettings;
   private volatile long version;
   private volatile Runnable onChange = () -> {};
 
@@ -86,46 +88,16 @@ public final class Expectations {
    *
    * @param withinNanos how long an expected client may take to come
    */
-  public Expectations(
-      ReplicatedStore replicatedStore, List<Expectation> declared, long withinNanos) {
+  public Expectations(ReplicatedStore replicatedStore, long withinNanos) {
     this.replicatedStore = replicatedStore;
     this.writer = new AdminWriter(replicatedStore);
     this.withinNanos = withinNanos;
-    declare(declared);
-    version = 0;
     replicatedStore.listen(this::onRows);
   }
 
-  /** Replaces the expectations of the settings. */
-  public void reload(List<Expectation> declared) {
-    replicatedStore
-        .loop()
-        .later(
-            0,
-            () -> {
-              long before = version;
-              declare(declared);
-              if (version != before) {
-                onChange.run();
-              }
-            });
-  }
-
-  private void declare(List<Expectation> declared) {
-    Set<String> ids = new TreeSet<>(ofSettings.keySet());
-    ofSettings = declared.stream().collect(Collectors.toMap(Expectation::id, one -> one));
-    jobsBySecretOfSettings =
-        declared.stream()
-            .filter(one -> !one.secretHash().isEmpty())
-            .collect(Collectors.toMap(Expectation::secretHash, Expectation::id));
-    settingsHash =
-        declared.stream()
-            .map(one -> one.id() + one.effectiveOptions() + one.secretHash())
-            .sorted()
-            .toList()
-            .hashCode();
-    ids.addAll(ofSettings.keySet());
-    ids.forEach(this::list);
+  /** Sets whether this node's settings may declare something that is not stored yet. */
+  void awaitsSettings(boolean value) {
+    awaitsSettings = value;
   }
 
   /** Sets what runs on the replicated store's loop after each change. */
@@ -133,7 +105,8 @@ public final class Expectations {
     onChange = listener;
   }
 
-  private void onRows(List<Row> rows) {
+  /** Takes rows that have been written. On the replicated store's loop. */
+  void onRows(List<Row> rows) {
     long before = version;
     for (Row row : rows) {
       String subject = row.text().subject();
@@ -158,13 +131,6 @@ public final class Expectations {
     } else {
       unreadable.remove(id);
     }
-    ofApi.compute(id, (same, before) -> now);
-    list(id);
-  }
-
-  /** The settings hide an expectation of the API that has the same id. */
-  private void list(String id) {
-    Expectation now = ofSettings.getOrDefault(id, ofApi.get(id));
     if (!Objects.equals(now, all.get(id))) {
       all.compute(id, (same, before) -> now);
       groups.compute(id, (same, before) -> now != null && now.isGroup() ? now : null);
@@ -184,7 +150,12 @@ public final class Expectations {
         fact == null ? null : RowJsonParser.read(fact, fields -> fields.getString("hash"));
     String before = hash == null ? pingsByJob.remove(job) : pingsByJob.put(job, hash);
     if (before != null && !before.equals(hash)) {
-      jobsBySecret.remove(before);
+      jobsBySecret.remove(before, job);
+    }
+    if (fact != null && fact.text().state().equals(DECLARED)) {
+      withDeclaredPing.add(job);
+    } else {
+      withDeclaredPing.remove(job);
     }
     if (hash != null) {
       jobsBySecret.put(hash, job);
@@ -227,11 +198,7 @@ public final class Expectations {
   /** Returns the job to which a ping secret belongs, or null. */
   public @Nullable ClientSpec jobOf(String secret) {
     // The time that this takes tells a guesser only about hashes.
-    String hash = Expectation.hashOf(secret);
-    String stored = jobsBySecret.get(hash);
-    String id =
-        jobsBySecretOfSettings.getOrDefault(
-            hash, stored == null || isFromSettings(stored) ? null : stored);
+    String id = jobsBySecret.get(Expectation.hashOf(secret));
     Expectation job = id == null ? null : all.get(id);
     return job == null || job.schedule() == null
         ? null
@@ -249,14 +216,17 @@ public final class Expectations {
    * Fails with {@link NotDurableException} if this node cannot tell.
    */
   public Future<Void> whenSure() {
-    return replicatedStore.mayLackCluster()
+    return replicatedStore.mayLackCluster() || awaitsSettings
         ? Future.failedFuture(new NotDurableException("this node has not found its cluster yet"))
         : replicatedStore.read(ReplicatedStore.Quorum.MAJORITY);
   }
 
-  /** Returns whether this node has not compared its facts with a majority since it started. */
+  /**
+   * Returns whether this node has not compared its facts with a majority since it started, or has
+   * not stored its settings yet.
+   */
   public boolean mayBeOutdated() {
-    return !replicatedStore.nodes().isCaughtUp();
+    return awaitsSettings || !replicatedStore.nodes().isCaughtUp();
   }
 
   /** Returns whether this node has caught up, and knows that an id's expectation was removed. */
@@ -278,17 +248,23 @@ public final class Expectations {
 
   /** Returns whether the settings declare this id. */
   public boolean isFromSettings(String id) {
-    return ofSettings.containsKey(id);
+    Expectation one = all.get(id);
+    return one != null && one.set().equals(DeclaredSet.SETTINGS);
   }
 
-  /** Returns whether any expectation comes from the API. */
+  /** Returns whether any expectation does not come from the settings. */
   public boolean hasStored() {
-    return all.size() > ofSettings.size();
+    return all.values().stream().anyMatch(one -> !one.set().equals(DeclaredSet.SETTINGS));
   }
 
-  /** Returns a hash of the settings' expectations, which is the same on nodes that agree. */
-  public int settingsHash() {
-    return settingsHash;
+  /** Returns whether a file has given this job's ping secret. */
+  public boolean hasDeclaredPing(String job) {
+    return withDeclaredPing.contains(job);
+  }
+
+  /** Returns the job that has the ping secret with this hash, or null. */
+  @Nullable String jobWithHash(String hash) {
+    return jobsBySecret.get(hash);
   }
 
   /**
@@ -355,7 +331,10 @@ public final class Expectations {
           Expectation wanted = edit.get();
           String id = wanted.id();
           Expectation before = all.get(id);
-          check(before, mayChange);
+          // The settings have no say in a ping URL that they do not give.
+          boolean isOnlyUrl =
+              isNewSecret && !hasDeclaredPing(id) && wanted.withSecretHash("").equals(before);
+          check(before, mayChange, isOnlyUrl);
           Expectation next = merge(before, wanted, isNewSecret).withSecretHash("");
           Row.Text wantedText = replicatedStore.admitted(text(next, author));
           boolean isNewJob = before == null || before.schedule() == null;
@@ -364,9 +343,7 @@ public final class Expectations {
                   && (isNewJob || !(pingsByJob.containsKey(id) || secretsByJob.containsKey(id)));
           boolean hasNewSecret = next.schedule() != null && (isNewSecret || needsSecret);
           if (hasNewSecret) {
-            revokeOldSecrets(id, author, rows);
-            String hash = JsonObject.of("hash", wanted.secretHash()).encode();
-            rows.add(replicatedStore.declare(new Row.Text(PING, id, "", hash, author.name())));
+            writePing(id, wanted.secretHash(), "", author, rows);
           }
           Row present = replicatedStore.present(EXPECTATION, id);
           Row unchanged = next.equals(before) ? present : null;
@@ -379,19 +356,57 @@ public final class Expectations {
                   && author.isSameAs(present.text().author());
           boolean isNews = (unchanged == null && !isObservation) || hasNewSecret;
           if (isNews) {
-            String text =
-                "expects " + next.describe() + (hasNewSecret ? " with a new ping URL" : "");
-            rows.add(
-                AdminWriter.record(
-                    replicatedStore,
-                    next.scope(),
-                    text,
-                    author.name(),
-                    before == null ? 0 : before.min()));
+            record(before, next, hasNewSecret ? " with a new ping URL" : "", author, rows);
           }
           onRows(rows);
           return new Stored(next, before, hasNewSecret, isNews);
         });
+  }
+
+  private void writePing(String job, String hash, String state, Author author, List<Row> rows) {
+    revokeOldSecrets(job, author, rows);
+    String details = JsonObject.of("hash", hash).encode();
+    rows.add(replicatedStore.declare(new Row.Text(PING, job, state, details, author.name())));
+  }
+
+  private void record(
+      @Nullable Expectation before, Expectation next, String more, Author author, List<Row> rows) {
+    String text = "expects " + next.describe() + more;
+    rows.add(
+        AdminWriter.record(
+            replicatedStore, next.scope(), text, author.name(), before == null ? 0 : before.min()));
+  }
+
+  /**
+   * Writes one change of a set, and its row in the history. On the loop; pass the rows to {@link
+   * #onRows} afterwards.
+   */
+  void write(SetPlan.ExpectationEdit edit, Author author, List<Row> rows) {
+    Expectation before = edit.before();
+    Expectation after = edit.after();
+    if (after == null) {
+      Expectation gone = Objects.requireNonNull(before);
+      remove(gone, author, rows);
+      // The client's owner then retires it, also if this node goes down first.
+      rows.add(
+          replicatedStore.declare(new Row.Text(DECLARED, gone.id(), gone.kind().word(), "{}")));
+      return;
+    }
+    String hash = edit.pingHash();
+    if (hash != null && hash.isEmpty()) {
+      revokeOldSecrets(after.id(), author, rows);
+      rows.addAll(replicatedStore.remove(PING, after.id(), author.name()));
+    } else if (hash != null) {
+      writePing(after.id(), hash, DECLARED, author, rows);
+    }
+    if (!after.equals(before)) {
+      rows.add(replicatedStore.put(text(after, author)));
+    }
+    String ping =
+        hash == null
+            ? ""
+            : hash.isEmpty() ? " without its ping URL" : " with the ping URL of its secret";
+    record(before, after, ping, author, rows);
   }
 
   /** Adds a change that touches no expectation to the history. */
@@ -408,15 +423,12 @@ public final class Expectations {
     }
   }
 
-  private void check(@Nullable Expectation present, Predicate<String> mayChange) {
+  private void check(
+      @Nullable Expectation present, Predicate<String> mayChange, boolean mayBeOfSettings) {
     if (present != null && !mayChange.test(present.scope())) {
       throw new ForbiddenException(present.id());
-    } else if (present != null && isFromSettings(present.id())) {
-      throw new RefusedException(
-          present.id()
-              + " is declared in the setting "
-              + (present.probe() == null ? "expect.ids" : "probe.targets")
-              + "; change it there");
+    } else if (present != null && isFromSettings(present.id()) && !mayBeOfSettings) {
+      throw new RefusedException(present.id() + " is declared in the settings; change it there");
     }
   }
 
@@ -435,7 +447,7 @@ public final class Expectations {
     return wanted.schedule() == null ? before : wanted;
   }
 
-  private static Row.Text text(Expectation one, Author author) {
+  static Row.Text text(Expectation one, Author author) {
     JsonObject fields = new JsonObject();
     one.storedOptions().forEach(fields::put);
     return new Row.Text(EXPECTATION, one.id(), "", fields.encode(), author.name());
@@ -457,24 +469,25 @@ public final class Expectations {
         Quorum.MAJORITY,
         rows -> {
           Expectation known = find(id);
-          check(known, mayChange);
+          check(known, mayChange, /* mayBeOfSettings= */ false);
           if (known == null && !mayChange.test(id)) {
             throw new ForbiddenException(id);
           }
-          String subject = known == null ? id : known.id();
-          remove(subject, author, rows);
-          if (known != null) {
-            rows.add(
-                AdminWriter.record(
-                    replicatedStore,
-                    known.scope(),
-                    "forgets " + known.text(),
-                    author.name(),
-                    known.min()));
+          if (known == null) {
+            remove(id, author, rows);
+          } else {
+            remove(known, author, rows);
           }
           onRows(rows);
           return known != null;
         });
+  }
+
+  private void remove(Expectation one, Author author, List<Row> rows) {
+    remove(one.id(), author, rows);
+    rows.add(
+        AdminWriter.record(
+            replicatedStore, one.scope(), "forgets " + one.text(), author.name(), one.min()));
   }
 
   private void remove(String id, Author author, List<Row> rows) {
@@ -483,10 +496,15 @@ public final class Expectations {
     rows.addAll(replicatedStore.remove(EXPECTATION, id, author.name()));
   }
 
-  /** Removes the API's expectations with a prefix, and returns their number. On the loop. */
+  /**
+   * Removes the expectations with a prefix, except those of the settings, and returns their number.
+   * On the loop.
+   */
   int removeAll(String prefix, Author author) {
     List<Expectation> own =
-        ofApi.values().stream().filter(one -> ClientIds.hasPrefix(one.scope(), prefix)).toList();
+        all.values().stream()
+            .filter(one -> ClientIds.hasPrefix(one.scope(), prefix) && !isFromSettings(one.id()))
+            .toList();
     List<Row> rows = new ArrayList<>();
     own.forEach(one -> remove(one.id(), author, rows));
     onRows(rows);
@@ -497,7 +515,7 @@ public final class Expectations {
    * Returns for how long this node has been running since an id's expectation was written, or 0.
    */
   public long expectedForNanos(String id) {
-    Row fact = replicatedStore.present(isFromSettings(id) ? DECLARED : EXPECTATION, id);
+    Row fact = replicatedStore.present(EXPECTATION, id);
     return fact == null
         ? 0
         : Math.max(0, replicatedStore.runningMillis() - fact.bornMillis()) * MILLI;
@@ -508,7 +526,7 @@ public final class Expectations {
    * so no verdict may rest on this.
    */
   public long expectedAgoNanos(String id) {
-    Row fact = replicatedStore.present(isFromSettings(id) ? DECLARED : EXPECTATION, id);
+    Row fact = replicatedStore.present(EXPECTATION, id);
     return fact == null ? 0 : Math.max(0, replicatedStore.clock() - fact.clock()) * 1_000;
   }
 }

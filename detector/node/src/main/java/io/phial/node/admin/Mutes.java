@@ -1,5 +1,6 @@
 package io.phial.node.admin;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertTable;
 import io.phial.core.replication.Row;
@@ -16,6 +17,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -32,8 +34,20 @@ public final class Mutes {
    * @param id a prefix as in {@link ClientIds#hasPrefix}
    * @param from when a planned mute begins, in Unix milliseconds; 0 if it began when it was set
    * @param until when it ends
+   * @param recurring the options of the mute whose window this is; null for a single mute
    */
-  public record Mute(String id, long from, long until, String reason, String author) {
+  public record Mute(
+      String id,
+      long from,
+      long until,
+      String reason,
+      String author,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<String, String> recurring) {
+    /** Creates a single mute. */
+    public Mute(String id, long from, long until, String reason, String author) {
+      this(id, from, until, reason, author, null);
+    }
+
     /** Creates a mute that begins at once. */
     public Mute(String id, long until, String reason, String author) {
       this(id, 0, until, reason, author);
@@ -52,6 +66,7 @@ public final class Mutes {
 
   private final ReplicatedStore replicatedStore;
   private final AdminWriter writer;
+  private final RecurringMutes recurring;
   private volatile List<Mute> all = List.of();
   private volatile Set<List<Object>> recorded = Set.of();
   private volatile Set<String> mutedKeys = Set.of();
@@ -60,6 +75,7 @@ public final class Mutes {
   public Mutes(ReplicatedStore replicatedStore) {
     this.replicatedStore = replicatedStore;
     this.writer = new AdminWriter(replicatedStore);
+    this.recurring = new RecurringMutes(replicatedStore, writer);
     replicatedStore.listen(rows -> {
       if (rows.stream().anyMatch(row -> row.text().kind().equals(KIND))) {
         follow();
@@ -67,10 +83,16 @@ public final class Mutes {
     });
   }
 
+  /** Returns the mutes that repeat. */
+  public RecurringMutes recurring() {
+    return recurring;
+  }
+
   private void follow() {
+    recurring.follow();
     all =
         replicatedStore.facts(KIND).stream()
-            .filter(fact -> !fact.isRemoval())
+            .filter(fact -> !fact.isRemoval() && !RecurringMutes.isOwn(fact))
             .flatMap(fact -> Stream.ofNullable(read(fact)))
             .sorted(Comparator.comparing(Mute::id).thenComparingLong(Mute::from))
             .toList();
@@ -99,10 +121,16 @@ public final class Mutes {
     return replicatedStore.epochMillis();
   }
 
-  /** Returns the mutes that have not ended, with the planned ones, by id. */
+  /**
+   * Returns the mutes that have not ended, with the planned ones and one window of each that
+   * repeats, by id.
+   */
   public List<Mute> active() {
     long nowMillis = epochMillis();
-    return all.stream().filter(mute -> mute.until > nowMillis).toList();
+    return Stream.concat(all.stream(), recurring.windowsAt(nowMillis).stream())
+        .filter(mute -> mute.until > nowMillis)
+        .sorted(Comparator.comparing(Mute::id).thenComparingLong(Mute::from))
+        .toList();
   }
 
   /** Returns whether this node has not compared its facts with a majority since it started. */
@@ -150,7 +178,7 @@ public final class Mutes {
   }
 
   /** A mute of all that begins with a text may cover several tenants. */
-  private static String subjectOf(String prefix) {
+  static String subjectOf(String prefix) {
     return prefix.endsWith("*") ? prefix.substring(0, prefix.lastIndexOf('/') + 1) : prefix;
   }
 
@@ -168,6 +196,7 @@ public final class Mutes {
               active().stream()
                   .filter(mute ->
                       mute.id.equals(prefix)
+                          && mute.recurring == null
                           && (fromMillis == 0
                               ? mute.from <= epochMillis()
                               : mute.from == fromMillis))
@@ -225,11 +254,11 @@ public final class Mutes {
 
   private Mute longest(String id, long nowMillis) {
     Mute found = NONE;
-    for (Mute mute : all) {
-      found =
-          mute.from <= nowMillis && mute.until > found.until && ClientIds.hasPrefix(id, mute.id)
-              ? mute
-              : found;
+    for (List<Mute> some : List.of(all, recurring.windowsAt(nowMillis))) {
+      for (Mute mute : some) {
+        boolean isLonger = mute.from <= nowMillis && mute.until > found.until;
+        found = isLonger && ClientIds.hasPrefix(id, mute.id) ? mute : found;
+      }
     }
     return found;
   }

@@ -22,6 +22,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.SortedMap;
@@ -173,9 +174,14 @@ record ReceiverMessages(
   private Stream<JsonObject> mirrored(Notification notification, long nowMillis) {
     Alert alert = notification.alert();
     JsonObject present = mirrored(notification.news(), alert, alert.isWarning(), nowMillis);
-    return notification.isRegraded()
-        ? Stream.of(mirrored(Update.MUTED, alert, !alert.isWarning(), nowMillis), present)
-        : Stream.of(present);
+    if (!notification.isRegraded()) {
+      return Stream.of(present);
+    }
+    JsonObject earlier = mirrored(Update.MUTED, alert, !alert.isWarning(), nowMillis);
+    // An expectation's own severity can make both the same.
+    return earlier.getValue("labels").equals(present.getValue("labels"))
+        ? Stream.of(present)
+        : Stream.of(earlier, present);
   }
 
   private JsonObject mirrored(Update news, Alert alert, boolean isWarning, long nowMillis) {
@@ -199,12 +205,15 @@ record ReceiverMessages(
     String link = link(alert);
     JsonObject labels =
         JsonObject.of("alertname", name, "phial_cluster", cluster, "key", alert.key())
-            .put("severity", alert.kind() == Alert.Kind.PHIAL || isWarning ? "warning" : "critical")
+            .put(
+                "severity",
+                notes.apply(alert).severityOf(alert.kind() == Alert.Kind.PHIAL || isWarning))
             .put("id", alert.subject())
             .put("group", alert.group())
             .put("namespace", namespace(alert))
             .put("zone", alert.zone())
             .put("machine", alert.machine());
+    notes.apply(alert).labels().forEach(labels::put);
     String members =
         alert.members().stream()
             .map(member -> "; " + member.id() + ": " + member.reason())
@@ -336,7 +345,12 @@ record ReceiverMessages(
           case EASED -> "NO LONGER CRITICAL after " + age;
           case REPEATED -> "STILL OPEN after " + age;
           case CLOSED -> closed(alert) + " after " + age;
-          default -> alert.isWarning() ? "WARNING" : "ALERT";
+          default ->
+              notes
+                  .apply(alert)
+                  .severityOf(alert.isWarning())
+                  .replace("critical", "alert")
+                  .toUpperCase(Locale.ROOT);
         };
     return words + ": " + quoted(title(alert), quote, 140);
   }

@@ -7,6 +7,7 @@ import io.phial.node.admin.Mutes;
 import io.phial.node.config.AlertAnnotations;
 import io.phial.node.replication.NotificationRows;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +42,9 @@ public record AlertsResponse(boolean partial, List<AlertJson> alerts) {
       @Nullable Integer outages,
       @Nullable Long unknownMs,
       String description,
-      String runbook) {
+      String runbook,
+      String severity,
+      Map<String, String> labels) {
     /** Converts what a caller may see of an alert, with its saved times. */
     public static AlertJson of(
         Alert a,
@@ -60,7 +63,7 @@ public record AlertsResponse(boolean partial, List<AlertJson> alerts) {
           a.count(),
           a.examples(),
           a.members(),
-          a.isWarning(),
+          a.isWarning() || !notes.severityOf(false).equals("critical"),
           a.reason(),
           a.details(),
           a.zone(),
@@ -76,7 +79,9 @@ public record AlertsResponse(boolean partial, List<AlertJson> alerts) {
           incident == null ? null : (Integer) incident.outages(),
           incident == null ? null : (Long) incident.unknownMillis(),
           notes.description(),
-          Runbook.link(a, notes, ""));
+          Runbook.link(a, notes, ""),
+          notes.severityOf(a.kind() == Alert.Kind.PHIAL || a.isWarning()),
+          notes.labels());
     }
   }
 }

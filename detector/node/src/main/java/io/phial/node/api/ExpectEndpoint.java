@@ -266,13 +266,11 @@ final class ExpectEndpoint {
                 ? Future.succeededFuture(refusal.outcome)
                 : ExpectationsApi.explain(cause)),
         done -> {
-          switch (done.body()) {
-            case Confirmed(var fields, var probe) ->
-                callFirst(call.rights, call.has("first-call") ? probe : null, fields)
-                    .onComplete(called -> answers.json(request, 200, fields));
-            case JsonObject problem ->
-                answers.send(request, done.status(), HttpProblem.CONTENT_TYPE, problem.toBuffer());
-            case Object detail -> answers.error(request, done.status(), detail.toString());
+          if (done.body() instanceof Confirmed(var fields, var probe)) {
+            callFirst(call.rights, call.has("first-call") ? probe : null, fields)
+                .onComplete(called -> answers.json(request, 200, fields));
+          } else {
+            ExpectationsApi.send(answers, request, done);
           }
         });
   }

@@ -8,6 +8,7 @@ import io.phial.node.admin.NodeRemoval;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.ingress.BeatUrlParameters;
+import io.phial.node.ingress.HttpProblem;
 import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.limits.FairQueue;
 import io.phial.node.probe.PinnedAddresses;
@@ -17,6 +18,7 @@ import io.phial.node.routing.ReportSink;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.json.JsonObject;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiFunction;
@@ -164,14 +166,17 @@ public final class ExpectationsApi {
 
   static void answer(HttpResponses answers, HttpServerRequest request, Future<Outcome> outcome) {
     answers.later(
-        request,
-        outcome.recover(ExpectationsApi::explain),
-        done -> {
-          if (done.status() == 200) {
-            answers.json(request, 200, done.body());
-          } else {
-            answers.error(request, done.status(), done.body().toString());
-          }
-        });
+        request, outcome.recover(ExpectationsApi::explain), done -> send(answers, request, done));
+  }
+
+  /** The body of a refusal is a problem document, or its detail. */
+  static void send(HttpResponses answers, HttpServerRequest request, Outcome outcome) {
+    if (outcome.status() == 200) {
+      answers.json(request, 200, outcome.body());
+    } else if (outcome.body() instanceof JsonObject problem) {
+      answers.send(request, outcome.status(), HttpProblem.CONTENT_TYPE, problem.toBuffer());
+    } else {
+      answers.error(request, outcome.status(), outcome.body().toString());
+    }
   }
 }

@@ -3,6 +3,7 @@ package io.phial.node.api;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.ControllerStatus;
+import io.phial.node.config.DeclaredSet;
 import io.phial.node.config.Expectation;
 import io.phial.protocol.ClientIds;
 import java.util.List;
@@ -34,7 +35,10 @@ public record ExpectationsResponse(boolean partial, List<ExpectationJson> expect
       @Nullable Map<String, String> management,
       @Nullable Long certificateExpiresAt,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) String description,
-      @JsonInclude(JsonInclude.Include.NON_EMPTY) String runbook) {
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) String runbook,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) String severity,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, String> labels,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) String set) {
     /**
      * Converts an expectation.
      *
@@ -62,7 +66,10 @@ public record ExpectationsResponse(boolean partial, List<ExpectationJson> expect
           management == null ? null : management.options(),
           certificateEndMillis,
           one.notes().description(),
-          one.notes().runbook());
+          one.notes().runbook(),
+          one.notes().severity(),
+          one.notes().labels(),
+          one.set().equals(DeclaredSet.SETTINGS) ? "" : one.set());
     }
 
     private String scope() {

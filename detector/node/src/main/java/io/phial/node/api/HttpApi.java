@@ -5,6 +5,7 @@ import io.phial.core.kubernetes.EjectionLimiter;
 import io.phial.node.admin.Mutes;
 import io.phial.node.admin.PrefixPurge;
 import io.phial.node.admin.Revocations;
+import io.phial.node.admin.SetApplier;
 import io.phial.node.auth.AdminToken;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
@@ -170,8 +171,13 @@ public final class HttpApi {
   }
 
   /** Serves mutes too. Call before starting. */
-  public void mutes(Mutes mutes) {
-    new MutesApi(mutes).addTo(routes, answers);
+  public void mutes(Mutes mutes, SetApplier sets) {
+    new MutesApi(mutes, sets).addTo(routes, answers);
+  }
+
+  /** Applies and exports files too. Call before starting. */
+  public void sets(SetsApi sets) {
+    sets.addTo(routes, answers);
   }
 
   /** Lets an administrator purge a prefix too. Call before starting. */

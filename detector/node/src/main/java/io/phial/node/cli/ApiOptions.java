@@ -43,6 +43,9 @@ final class ApiOptions {
   /** A node may need minutes to copy a large database. */
   private static final Duration DOWNLOAD_TIMEOUT = Duration.ofMinutes(6);
 
+  /** A large file may wait for others. */
+  private static final Duration UPLOAD_TIMEOUT = Duration.ofMinutes(2);
+
   @Mixin private NodeOption nodes;
 
   /** The node that was asked last, and its place in the list. */
@@ -107,6 +110,22 @@ final class ApiOptions {
   JsonFields call(String method, String path, byte @Nullable [] text) throws IOException {
     try (InputStream body = send(connect(method, path, "application/json", TIMEOUT, null, text))) {
       return JsonFields.parse(body.readAllBytes());
+    } catch (JsonProcessingException e) {
+      throw new IOException(api + " sent no JSON" + ADVICE, e);
+    }
+  }
+
+  /** Posts a file. Returns the answer, or a refusal that lists the file's {@code errors}. */
+  JsonFields upload(String path, byte[] file) throws IOException {
+    HttpURLConnection request =
+        connect("POST", path, "application/json", UPLOAD_TIMEOUT, null, file);
+    boolean isRefused = status(request) == 400 || status(request) == 409;
+    try (InputStream body = isRefused ? request.getErrorStream() : send(request)) {
+      JsonFields answer = JsonFields.parse(body == null ? new byte[0] : body.readAllBytes());
+      if (isRefused && !answer.has("errors")) {
+        throw new IOException(answer.text("detail"));
+      }
+      return answer;
     } catch (JsonProcessingException e) {
       throw new IOException(api + " sent no JSON" + ADVICE, e);
     }

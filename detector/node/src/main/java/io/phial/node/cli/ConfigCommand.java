@@ -8,6 +8,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** Validates and prints the effective configuration. */
@@ -19,6 +20,12 @@ final class ConfigCommand implements Callable<Integer> {
 
   @Mixin private ConfigFlags flags = new ConfigFlags();
 
+  @Option(
+      names = "--no-secrets",
+      description =
+          "Accept that files with secrets are missing, as on a machine that only checks the settings.")
+  private boolean mayLackSecrets;
+
   @Mixin private OutputOptions output = new OutputOptions();
 
   @Spec private CommandSpec spec;
@@ -29,7 +36,7 @@ final class ConfigCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws ConfigException {
-    ConfigLoader.Loaded loaded = flags.load(environment);
+    ConfigLoader.Loaded loaded = flags.load(environment, mayLackSecrets);
     loaded.warnings().forEach(warning -> spec.commandLine().getErr().println("WARN " + warning));
     output.print(data(loaded), table(loaded)::render);
     return Main.OK;
@@ -38,7 +45,9 @@ final class ConfigCommand implements Callable<Integer> {
   private static TextTable table(ConfigLoader.Loaded loaded) {
     TextTable table = new TextTable("OPTION", "VALUE", "SOURCE");
     for (EffectiveSetting setting : loaded.settings()) {
-      table.row(setting.name(), setting.value(), setting.source());
+      for (String entry : setting.value().split("\n", -1)) {
+        table.row(setting.name(), entry, setting.source());
+      }
     }
     return table;
   }

@@ -75,7 +75,10 @@ final class ConfigFlags {
   }
 
   /** Loads the configuration from the file, the environment and these flags. */
-  ConfigLoader.Loaded load(Map<String, String> environment) throws ConfigException {
-    return ConfigLoader.load(file, environment, flags);
+  ConfigLoader.Loaded load(Map<String, String> environment, boolean mayLackSecrets)
+      throws ConfigException {
+    return mayLackSecrets
+        ? ConfigLoader.loadWithoutSecrets(file, environment, flags)
+        : ConfigLoader.load(file, environment, flags);
   }
 }

@@ -1,12 +1,12 @@
 package io.phial.node.cli;
 
 import io.phial.client.access.NodeApi;
+import io.phial.common.Secret;
+import io.phial.node.config.PrivateFiles;
 import io.phial.node.config.ProbeSecrets;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -47,13 +47,21 @@ final class ExpectCommand extends QueryCommand {
   private String cron = "";
 
   @Option(
+      names = "--on-calendar",
+      paramLabel = "EXPRESSION",
+      description =
+          "The job runs at these times, as OnCalendar of a systemd timer gives them. Prints its ping URL.")
+  private String calendar = "";
+
+  @Option(
       names = "--tz",
       paramLabel = "ZONE",
-      description = "The time zone of --cron, such as Europe/Berlin. Default: this machine's.")
+      description =
+          "The time zone of --cron or --on-calendar, such as Europe/Berlin. Default: UTC. A machine in another zone must give it.")
   private String zone = "";
 
   @Option(
-      names = "--every",
+      names = {"--interval", "--every"},
       paramLabel = "DURATION",
       description =
           "The job runs at this interval, such as 6h. Prints its ping URL. With --url: the time between probes, by default 5s.")
@@ -140,6 +148,20 @@ final class ExpectCommand extends QueryCommand {
   private @Nullable String runbook;
 
   @Option(
+      names = "--severity",
+      paramLabel = "LEVEL",
+      description =
+          "The highest severity of its alerts: critical (default), warning or info. '' removes it.")
+  private @Nullable String severity;
+
+  @Option(
+      names = {"--label", "--labels"},
+      paramLabel = "NAME=VALUE",
+      description =
+          "A label that its alerts carry to Alertmanager. Repeatable; replaces all its labels. '' removes them.")
+  private List<String> labels = new ArrayList<>();
+
+  @Option(
       names = "--replace",
       description =
           "Let a job or a probe take over a live client, or a group and a single client replace each other.")
@@ -149,6 +171,7 @@ final class ExpectCommand extends QueryCommand {
   public Integer call() throws IOException {
     require(min == null || (min >= 1 && !id.isEmpty()), "--min needs an ID and must be 1 or more");
     require(!id.isEmpty() || query().isEmpty(), "a job or a probe needs an ID");
+    requireClearZone(cron + calendar, zone);
     if (id.isEmpty()) {
       JsonFields answer = api.list(PATH, "expectations");
       output.print(answer, terminal -> table(answer, terminal));
@@ -163,12 +186,12 @@ final class ExpectCommand extends QueryCommand {
     if (secretFile == null) {
       return null;
     }
-    try (InputStream in = Files.newInputStream(secretFile)) {
-      return in.readNBytes(ProbeSecrets.BYTES_MAX + 1);
-    } catch (IOException e) {
+    Secret text = PrivateFiles.read(secretFile.toString());
+    if (text.isEmpty() && (!Files.isReadable(secretFile) || Files.size(secretFile) > 0)) {
       // The value may be the secret itself.
-      throw new IOException("--secret-file must be a readable file", e);
+      throw new IOException("--secret-file must be a readable file, in which " + ProbeSecrets.RULE);
     }
+    return text.bytes();
   }
 
   private String query() {
@@ -181,11 +204,11 @@ final class ExpectCommand extends QueryCommand {
             + ApiOptions.parameter("warn-before", warnBefore)
             + ApiOptions.parameter("proxy", usesProxy)
             + (secretFile == null ? "" : "&with-secrets=true");
-    String tz = zone.isEmpty() && !cron.isEmpty() ? ZoneId.systemDefault().getId() : zone;
     String query =
         ApiOptions.parameter("min", min)
             + ApiOptions.parameter("cron", cron)
-            + ApiOptions.parameter("tz", tz)
+            + ApiOptions.parameter("on-calendar", calendar)
+            + ApiOptions.parameter("tz", zone)
             + ApiOptions.parameter("interval", interval)
             + ApiOptions.parameter("grace", grace)
             + ApiOptions.parameter("max-run", runMax)
@@ -193,6 +216,10 @@ final class ExpectCommand extends QueryCommand {
             + (ofProbe.isEmpty() ? "" : ofProbe + "&first-call=true")
             + (description == null ? "" : "&description=" + NodeApi.encoded(description))
             + (runbook == null ? "" : "&runbook=" + NodeApi.encoded(runbook))
+            + (severity == null ? "" : "&severity=" + NodeApi.encoded(severity))
+            + labels.stream()
+                .map(label -> "&labels=" + NodeApi.encoded(label))
+                .collect(Collectors.joining())
             + (isNewUrl ? "&new-url=true" : "")
             + (mayReplace ? "&replace=true" : "");
     return query.replaceFirst("&", "?");
@@ -269,7 +296,7 @@ final class ExpectCommand extends QueryCommand {
           row.text("live"),
           isGroup ? row.text("min") : "1",
           row.is("met") ? "yes" : answer.is("partial") ? "?" : "NO",
-          row.text("source"),
+          row.has("set") ? "set " + row.text("set") : row.text("source"),
           schedule(row));
     }
     return (answer.is("partial") ? "! " + terminal.wrap(PARTIAL, 2) + "\n" : "")

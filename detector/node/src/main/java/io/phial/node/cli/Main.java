@@ -125,6 +125,8 @@ public final class Main {
     commands.put("explain", ExplainCommand::new);
     commands.put("check", CheckCommand::new);
     commands.put("expect", ExpectCommand::new);
+    commands.put("apply", ApplyCommand::new);
+    commands.put("export", ExportCommand::new);
     commands.put("forget", ForgetCommand::new);
     commands.put("mute", MuteCommand::new);
     commands.put("history", HistoryCommand::new);
@@ -134,6 +136,7 @@ public final class Main {
     commands.put("backup", BackupCommand::new);
     commands.put("restore", RestoreCommand::new);
     commands.put("config", () -> new ConfigCommand(environment));
+    commands.put("schema", SchemaCommand::new);
     commands.put("keygen", KeygenCommand::new);
     commands.put("token", TokenCommand::new);
     commands.put("revoke", RevokeCommand::new);

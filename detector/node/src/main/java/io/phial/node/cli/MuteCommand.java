@@ -34,22 +34,46 @@ final class MuteCommand extends QueryCommand {
           "Plan it for this time, such as 2027-03-01T22:00+01:00. Times without an offset are UTC.")
   private @Nullable String from;
 
+  @Option(
+      names = "--cron",
+      paramLabel = "EXPRESSION",
+      description = "Repeat it at these times, as a crontab gives them.")
+  private String cron = "";
+
+  @Option(
+      names = "--on-calendar",
+      paramLabel = "EXPRESSION",
+      description = "Repeat it at these times, as OnCalendar of a systemd timer gives them.")
+  private String calendar = "";
+
+  @Option(
+      names = "--tz",
+      paramLabel = "ZONE",
+      description =
+          "The time zone of --cron or --on-calendar. Default: UTC. A machine in another zone must give it.")
+  private String zone = "";
+
   @Option(names = "--reason", paramLabel = "TEXT", description = "Why, in up to 128 bytes.")
   private String reason = "";
 
-  @Option(names = "--end", description = "End the mute of this prefix now.")
+  @Option(
+      names = "--end",
+      description = "End the mute of this prefix now. For a recurring one, give its times too.")
   private boolean isEnd;
 
   @Override
   public Integer call() throws IOException {
     String query = ApiOptions.parameter("for", duration) + ApiOptions.parameter("reason", reason);
-    String path =
-        "/v1/mutes/"
-            + NodeApi.encoded(id)
-            + (query + ApiOptions.parameter("from", fromMillis())).replaceFirst("&", "?");
+    String times =
+        ApiOptions.parameter("from", fromMillis())
+            + ApiOptions.parameter("cron", cron)
+            + ApiOptions.parameter("on-calendar", calendar)
+            + ApiOptions.parameter("tz", zone);
+    requireClearZone(cron + calendar, zone);
+    String path = "/v1/mutes/" + NodeApi.encoded(id) + (query + times).replaceFirst("&", "?");
     String name = Terminal.escape(id);
     require(
-        id.isEmpty() ? !isEnd && query.isEmpty() && from == null : !isEnd || query.isEmpty(),
+        id.isEmpty() ? !isEnd && query.isEmpty() && times.isEmpty() : !isEnd || query.isEmpty(),
         "give a PREFIX, and then either --end or --for and --reason");
     if (id.isEmpty()) {
       JsonFields answer = api.list("/v1/mutes", "mutes");
@@ -57,7 +81,11 @@ final class MuteCommand extends QueryCommand {
     } else if (isEnd) {
       JsonFields answer = api.call("DELETE", path);
       if (!answer.is("ended")) {
-        throw new IOException("no mute has the prefix " + name + "; 'phial mute' lists them");
+        throw new IOException(
+            "no mute has the prefix "
+                + name
+                + (times.isEmpty() ? "" : " and these times")
+                + "; 'phial mute' lists them, and a recurring one ends only with its times");
       }
       output.print(answer, terminal -> "Ended the mute of " + name + "\n");
     } else {
@@ -69,9 +97,12 @@ final class MuteCommand extends QueryCommand {
       output.print(
           mute,
           terminal ->
-              (from == null ? "Muted " + name : "Will mute " + name + " from " + from(mute))
+              (times.isEmpty() ? "Muted " + name : "Will mute " + name + " from " + from(mute))
                   + " until "
                   + until(mute)
+                  + (mute.has("recurring")
+                      ? ", and again at " + Terminal.escape(repeats(mute))
+                      : "")
                   + "\n"
                   + replaced(mute)
                   + hint);
@@ -113,7 +144,9 @@ final class MuteCommand extends QueryCommand {
   }
 
   private static String table(JsonFields answer, Terminal terminal) {
-    TextTable table = new TextTable("PREFIX", "FROM", "UNTIL", "REASON", "BY").omitIfEmpty("FROM");
+    TextTable table =
+        new TextTable("PREFIX", "FROM", "UNTIL", "REPEATS", "REASON", "BY")
+            .omitIfEmpty("FROM", "REPEATS");
     answer
         .objects("mutes")
         .forEach(mute ->
@@ -121,10 +154,16 @@ final class MuteCommand extends QueryCommand {
                 mute.text("id"),
                 from(mute),
                 until(mute),
+                repeats(mute),
                 mute.text("reason"),
                 mute.text("author")));
     return (answer.list("mutes").isEmpty() ? "Nothing is muted.\n" : table.render(terminal))
         + (answer.is("partial") ? "The list may be out of date.\n" : "");
+  }
+
+  private static String repeats(JsonFields mute) {
+    JsonFields options = mute.object("recurring");
+    return (options.text("cron") + options.text("on-calendar") + " " + options.text("tz")).strip();
   }
 
   private static String until(JsonFields mute) {

@@ -47,6 +47,12 @@ final class OutputOptions {
     spec.commandLine().getOut().flush();
   }
 
+  /** Prints a file that has a format of its own. */
+  void printAsItIs(String file) {
+    spec.commandLine().getOut().print(file);
+    spec.commandLine().getOut().flush();
+  }
+
   /** Prints one of many results, as one line of JSON or one YAML document. */
   void printNext(JsonFields data, Function<Terminal, String> text) {
     print(data, text, true);

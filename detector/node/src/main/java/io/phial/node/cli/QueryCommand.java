@@ -1,5 +1,7 @@
 package io.phial.node.cli;
 
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
@@ -23,5 +25,18 @@ abstract class QueryCommand implements Callable<Integer> {
     if (!condition) {
       throw new ParameterException(spec.commandLine(), message);
     }
+  }
+
+  /**
+   * Times without a zone mean UTC everywhere. On a machine in another zone, that is likely a slip.
+   */
+  final void requireClearZone(String times, String zone) {
+    ZoneId own = ZoneId.systemDefault();
+    require(
+        times.isEmpty()
+            || !zone.isEmpty()
+            || own.normalized().equals(ZoneOffset.UTC)
+            || times.matches(".*\\s(UTC|[A-Za-z]+/\\S+)|@every .*"),
+        "give --tz " + own.getId() + " for this machine's time zone, or --tz UTC");
   }
 }

@@ -8,6 +8,9 @@ final class TextTable {
   private static final int GAP = 2;
   private static final int LAST_COLUMN_WIDTH_MIN = 38;
 
+  /** A longer cell pushes only its own row to the right. */
+  private static final int WIDTH_MAX = 80;
+
   private final List<List<String>> rows = new ArrayList<>();
   private final List<String> titles;
   private final int[] widths;
@@ -37,7 +40,10 @@ final class TextTable {
     List<String> row = new ArrayList<>();
     for (int i = 0; i < cells.length; i++) {
       row.add(cells[i].isEmpty() ? "-" : Terminal.escape(cells[i]));
-      widths[i] = Math.max(widths[i], row.get(i).length());
+      widths[i] =
+          Math.max(
+              widths[i],
+              Math.min(row.get(i).length(), i == cells.length - 1 ? Integer.MAX_VALUE : WIDTH_MAX));
       if (!cells[i].isEmpty()) {
         empty.remove(titles.get(i));
       }
@@ -65,7 +71,7 @@ final class TextTable {
         } else {
           text.append(i == last ? terminal.wrap(cell, indent) : cell);
         }
-        text.append(i == last ? "\n" : " ".repeat(widths[i] - cell.length() + GAP));
+        text.append(i == last ? "\n" : " ".repeat(Math.max(0, widths[i] - cell.length()) + GAP));
         indent += widths[i] + GAP;
       }
     }

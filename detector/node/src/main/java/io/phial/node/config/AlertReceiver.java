@@ -1,15 +1,19 @@
 package io.phial.node.config;
 
 import io.phial.common.Secret;
+import io.phial.node.config.Field.Type;
 import io.phial.protocol.ClientIds;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -20,12 +24,56 @@ import java.util.stream.Stream;
  */
 public record AlertReceiver(
     String name, Url url, Format format, String prefix, Map<String, Secret> headers) {
-  static final int COUNT_MAX = 16;
-
-  private static final String NAME = "[\\w.-]{1,64}";
-  private static final Pattern NEXT = Pattern.compile("[,\\n]\\s*(?=(" + NAME + " +)?\\w+://)");
-  private static final Pattern WORD = Pattern.compile("(?:[^\\s\"]++|\"[^\"]*+\")++");
+  private static final int COUNT_MAX = 16;
+  private static final int HEADER_CHARS_MAX = 8_192;
   private static final Pattern HEADER = Pattern.compile("([\\w-]+): *([!-~][ -~]*)");
+
+  private static final List<Field> FIELDS =
+      List.of(
+          new Field(
+              "name",
+              Type.TEXT,
+              "ops",
+              "Names it in the history and the metrics. Default: its format."),
+          new Field(
+              "url", Type.URL, "https://chat.example.com/hooks/SECRET", "Where the alerts go."),
+          new Field(
+              "format",
+              Type.WORD,
+              "slack",
+              "One of "
+                  + String.join(", ", Format.words())
+                  + ". Default: what the URL suggests, or else slack."),
+          new Field(
+              "prefix",
+              Type.TEXT,
+              "shop/",
+              "It hears only of the ids with this prefix. Default: of all, and of Phial's own problems."),
+          new Field("user", Type.TEXT, "phial", "For basic authentication."),
+          new Field("password", Type.SECRET, "secret", "For basic authentication."),
+          new Field(
+              "headers",
+              Type.HEADERS,
+              "Authorization: Bearer SECRET",
+              "Further headers of each request."));
+
+  static final EntrySchema<AlertReceiver> SCHEMA =
+      new EntrySchema<>(
+          FIELDS,
+          List.of("url"),
+          COUNT_MAX,
+          (place, options) -> of(options),
+          AlertReceiver::named,
+          AlertReceiver::name);
+
+  static final EntrySchema<AlertReceiver> WATCHDOG_SCHEMA =
+      new EntrySchema<>(
+          FIELDS,
+          List.of("url"),
+          1,
+          (place, options) -> of(options).withName("watchdog"),
+          List::copyOf,
+          AlertReceiver::name);
 
   /** What the receiver reads. */
   public enum Format {
@@ -60,63 +108,79 @@ public record AlertReceiver(
     }
   }
 
-  /** Parses receivers that are separated by commas or line breaks. */
-  static List<AlertReceiver> parseAll(String text, int countMax) {
-    List<AlertReceiver> all = new ArrayList<>();
-    for (String item : NEXT.split(text.replaceAll("(?m)^\\s*#.*", "").strip(), -1)) {
-      try {
-        if (!item.isBlank()) {
-          ValueTypes.require(all.size() < countMax);
-          all.add(parse(item.replaceFirst(",\\s*$", ""), all));
-        }
-      } catch (IllegalArgumentException e) {
-        throw new InvalidListItemException(Secret.MASK, all.size() + 1, e);
-      }
+  private static AlertReceiver of(Map<String, String> options) {
+    String name = options.getOrDefault("name", "");
+    String prefix = options.getOrDefault("prefix", "");
+    Url url = urlOf(options);
+    String word = options.getOrDefault("format", guess(url).word());
+    if (!name.matches("[\\w.-]{0,64}")) {
+      throw new IllegalArgumentException(
+          "name must be at most 64 characters of A-Z a-z 0-9 . _ -, was " + Secret.MASK);
+    } else if (!prefix.isEmpty() && !ClientIds.isValid(prefix)) {
+      throw new IllegalArgumentException("prefix " + ClientIds.problem(prefix));
+    } else if (!Format.words().contains(word)) {
+      throw new IllegalArgumentException(
+          "format must be " + ValueTypes.choice(Format.class).bound());
     }
-    return List.copyOf(all);
-  }
-
-  private static AlertReceiver parse(String text, List<AlertReceiver> earlier) {
-    List<String> words = new ArrayList<>();
-    WORD.matcher(text).results().forEach(word -> words.add(word.group().replace("\"", "")));
-    String name = words.size() > 1 && words.get(0).matches(NAME) ? words.remove(0) : "";
-    ValueTypes.require(!words.isEmpty() && text.length() <= 8192);
-    Map<String, String> options = new HashMap<>();
-    Map<String, Secret> headers = new HashMap<>();
-    Url url = Url.parseWithUser(words.remove(0));
-    for (String word : words) {
-      String[] pair = word.split("=", 2);
-      ValueTypes.require(word.matches("(format|prefix|user|password|header)=.+"));
-      if (pair[0].equals("header")) {
-        Matcher header = HEADER.matcher(pair[1]);
-        ValueTypes.require(header.matches());
-        headers.put(header.group(1).toLowerCase(Locale.ROOT), Secret.of(header.group(2)));
-      } else {
-        options.put(pair[0], pair[1]);
-      }
-    }
-    if (options.containsKey("user") || options.containsKey("password")) {
-      url =
-          url.withUser(
-              options.getOrDefault("user", "") + ":" + options.getOrDefault("password", ""));
-    }
-    Format format =
-        ValueTypes.choice(Format.class).parse(options.getOrDefault("format", guess(url).word()));
+    Format format = ValueTypes.choice(Format.class).parse(word);
     String address = url.uri().toString();
     if (format == Format.ALERTMANAGER && !address.contains(Url.ALERTMANAGER_PATH)) {
       address = address.replaceFirst("/*(?=\\?|$)", Url.ALERTMANAGER_PATH);
       url = new Url(URI.create(address), url.host(), url.port(), url.authorization());
     }
-    if (name.isEmpty()) {
-      name = format.word() + (isTaken(format.word(), earlier) ? "-" + (earlier.size() + 1) : "");
-    }
-    String prefix = options.getOrDefault("prefix", "");
-    ValueTypes.require(!isTaken(name, earlier) && (prefix.isEmpty() || ClientIds.isValid(prefix)));
-    return new AlertReceiver(name, url, format, prefix, Map.copyOf(headers));
+    return new AlertReceiver(
+        name, url, format, prefix, headersOf(options.getOrDefault("headers", "")));
   }
 
-  private static boolean isTaken(String name, List<AlertReceiver> earlier) {
-    return earlier.stream().anyMatch(other -> other.name().equals(name));
+  private static Url urlOf(Map<String, String> options) {
+    Url url;
+    try {
+      url = Url.parseWithUser(options.getOrDefault("url", ""));
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(
+          "url must be an http or https address of at most 2048 characters, was "
+              + Secret.MASK
+              + Url.hintWithoutSecret(e),
+          e);
+    }
+    return options.containsKey("user") || options.containsKey("password")
+        ? url.withUser(
+            options.getOrDefault("user", "") + ":" + options.getOrDefault("password", ""))
+        : url;
+  }
+
+  private static Map<String, Secret> headersOf(String lines) {
+    Map<String, Secret> headers = new HashMap<>();
+    for (String line : lines.lines().toList()) {
+      Matcher header = HEADER.matcher(line);
+      if (!header.matches() || lines.length() > HEADER_CHARS_MAX) {
+        throw new IllegalArgumentException(
+            "headers must each have a name and a value in ASCII, and at most "
+                + HEADER_CHARS_MAX
+                + " characters in all");
+      }
+      headers.put(header.group(1).toLowerCase(Locale.ROOT), Secret.of(header.group(2)));
+    }
+    return Map.copyOf(headers);
+  }
+
+  /** Names those that have no name by their format, and if that is taken, also by their place. */
+  private static List<AlertReceiver> named(List<AlertReceiver> given) {
+    Set<String> taken =
+        given.stream().map(AlertReceiver::name).collect(Collectors.toCollection(HashSet::new));
+    List<AlertReceiver> all = new ArrayList<>();
+    for (AlertReceiver one : given) {
+      String name = one.format.word();
+      while (one.name.isEmpty() && !taken.add(name)) {
+        name += "-" + (all.size() + 1);
+      }
+      all.add(one.name.isEmpty() ? one.withName(name) : one);
+    }
+    return List.copyOf(all);
+  }
+
+  private AlertReceiver withName(String other) {
+    return new AlertReceiver(other, url, format, prefix, headers);
   }
 
   private static Format guess(Url url) {

@@ -74,7 +74,8 @@ public record AuthSettings(
     }
     String secretFile = rules.of(Settings.AUTH_SIGN_IN_SECRET_FILE);
     if (!secretFile.isEmpty() && PrivateFiles.read(secretFile).isEmpty()) {
-      rules.violated(Settings.AUTH_SIGN_IN_SECRET_FILE, "a readable file with the client's secret");
+      rules.unusableFile(
+          Settings.AUTH_SIGN_IN_SECRET_FILE, "a readable file with the client's secret");
     }
     boolean mayBeOpen = rules.of(Settings.AUTH_OPEN);
     if (mayBeOpen && isEnabled()) {

@@ -75,7 +75,7 @@ public record BrokerSettings(
     if (!caFile.isEmpty() && !url.startsWith(TLS)) {
       rules.violated(Settings.BROKER_URL, "an mqtts:// address when mqtt.broker.ca-file is given");
     } else if (!caFile.isEmpty() && !Files.isReadable(Path.of(caFile))) {
-      rules.violated(Settings.BROKER_CA_FILE, "a readable PEM file");
+      rules.unusableFile(Settings.BROKER_CA_FILE, "a readable PEM file");
     }
     String prefix = rules.of(Settings.BROKER_PREFIX);
     prefix = prefix.isEmpty() && AuthSettings.read(rules).isEnabled() ? "mqtt/" : prefix;
@@ -103,9 +103,11 @@ public record BrokerSettings(
     if (!given.isEmpty()) {
       rules.violated(Settings.BROKER_PASSWORD_FILE, "empty when mqtt.broker.password is given");
     }
-    Secret password = Secret.of(PrivateFiles.read(file).text().lines().findFirst().orElse(""));
+    Secret password =
+        Secret.of(PrivateFiles.read(file).text().lines().findFirst().orElse("").strip());
     if (password.isEmpty() || password.bytes().length > 4096) {
-      rules.violated(Settings.BROKER_PASSWORD_FILE, "a readable text file of at most 4096 bytes");
+      rules.unusableFile(
+          Settings.BROKER_PASSWORD_FILE, "a readable text file of at most 4096 bytes");
     }
     return password;
   }

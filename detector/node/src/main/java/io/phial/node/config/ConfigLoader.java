@@ -3,18 +3,25 @@ package io.phial.node.config;
 import io.phial.common.AddressCharacterException;
 import io.phial.common.DurationText;
 import io.phial.common.Secret;
+import io.phial.node.config.YamlValue.Absent;
+import io.phial.node.config.YamlValue.Mapping;
+import io.phial.node.config.YamlValue.Scalar;
+import io.phial.node.config.YamlValue.Sequence;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,20 +45,15 @@ public final class ConfigLoader {
   private final List<String> problems = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
   private final Map<String, Given> given = new HashMap<>();
-  private final Map<String, String> quoted = new HashMap<>();
+  private final Map<String, ConfigRules.Origin> origins = new HashMap<>();
+  private final Set<String> refused = new HashSet<>();
+  private final Map<String, String> environment;
 
-  /** A text from a file or the environment may be a password in the wrong setting. */
-  private record Given(Secret text, String source) {
-    /** Whether an error may show this part: a flag, a number, or a path whose start exists. */
-    boolean mayQuote(String part) {
-      return source.equals(FLAG)
-          || source.equals(DEFAULT)
-          || part.matches("|-?[0-9.:]{1,10}[a-z]{0,2}")
-          || new File(part.replaceFirst("(?<=[^/])/.*", "")).exists();
-    }
+  private record Given(YamlValue value, String source) {}
+
+  private ConfigLoader(Map<String, String> environment) {
+    this.environment = environment;
   }
-
-  private ConfigLoader() {}
 
   /**
    * A validated configuration.
@@ -79,45 +81,50 @@ public final class ConfigLoader {
   public static Loaded load(
       @Nullable Path file, Map<String, String> environment, Map<String, String> flags)
       throws ConfigException {
-    return new ConfigLoader().run(file, environment, flags);
+    return new ConfigLoader(environment).run(file, flags, /* needsSecrets= */ true);
   }
 
-  private Loaded run(
+  /** As {@link #load}, but a file with secrets may be missing. No node can run with the result. */
+  public static Loaded loadWithoutSecrets(
       @Nullable Path file, Map<String, String> environment, Map<String, String> flags)
       throws ConfigException {
-    Map<String, String> inFile = file == null ? Map.of() : YamlFile.read(file, problems);
-    List<String> profiles = profiles(inFile, environment, flags);
+    return new ConfigLoader(environment).run(file, flags, /* needsSecrets= */ false);
+  }
+
+  private Loaded run(@Nullable Path file, Map<String, String> flags, boolean needsSecrets)
+      throws ConfigException {
+    OutboundSettings.VARIABLES.forEach(this::putCommon);
+    if (file != null) {
+      SettingsFile.read(file, problems)
+          .forEach((name, value) -> given.put(name, new Given(value, "file " + file)));
+    }
+    List<String> profiles = profiles(flags);
     List<Setting<?>> options = Settings.with(profiles);
-    OutboundSettings.VARIABLES.forEach((option, name) -> putCommon(option, name, environment));
-    inFile.forEach((name, text) -> put(name, text, "file " + file));
     new TreeMap<>(environment).forEach((name, text) -> putVariable(options, name, text));
     flags.forEach(this::putFlag);
     requireListed(profiles);
+    boolean isComplete = problems.isEmpty();
     Map<String, Object> values = new HashMap<>();
     List<EffectiveSetting> settings = new ArrayList<>();
     options.forEach(option -> settings.add(parse(option, values)));
-    if (problems.isEmpty()) {
-      resolveDataDir(environment, values, settings);
+    resolveDataDir(values, settings);
+
+    List<String> broken = new ArrayList<>();
+    var rules = new ConfigRules(values, origins, environment, needsSecrets, broken, warnings);
+    NodeConfig effective = rules.checkAndBuild();
+    // A rule may only seem broken, because a setting has its default instead of the wrong value.
+    broken.stream()
+        .filter(problem -> refused.stream().noneMatch(problem::contains))
+        .filter(problem -> isComplete || (file != null && problem.startsWith(file.toString())))
+        .forEach(problems::add);
+    if (effective == null || !problems.isEmpty()) {
+      throw new ConfigException(problems);
     }
-    ConfigRules rules = new ConfigRules(values, quoted, problems, warnings);
-    if (problems.isEmpty()) {
-      rules.check();
-    }
-    if (problems.isEmpty()) {
-      NodeConfig effective = rules.build();
-      // Reading a secret file can still fail.
-      if (problems.isEmpty()) {
-        return new Loaded(effective, List.copyOf(settings), List.copyOf(warnings));
-      }
-    }
-    throw new ConfigException(problems);
+    return new Loaded(effective, List.copyOf(settings), List.copyOf(warnings));
   }
 
   /** Afterwards, the value is a directory, or empty if the node has none. */
-  private void resolveDataDir(
-      Map<String, String> environment,
-      Map<String, Object> values,
-      List<EffectiveSetting> settings) {
+  private void resolveDataDir(Map<String, Object> values, List<EffectiveSetting> settings) {
     String name = Settings.NODE_DATA_DIR.name();
     if ("".equals(values.get(name))) {
       String cluster = String.valueOf(values.get(Settings.CLUSTER_NAME.name()));
@@ -142,14 +149,13 @@ public final class ConfigLoader {
   }
 
   /** Reads the custom profile names, which determine what other settings exist. */
-  private static List<String> profiles(
-      Map<String, String> file, Map<String, String> environment, Map<String, String> flags) {
+  private List<String> profiles(Map<String, String> flags) {
     Setting<List<String>> list = Settings.PROFILES_CUSTOM;
-    String text = file.getOrDefault(list.name(), list.defaultText());
-    text = environment.getOrDefault(list.environmentName(), text);
-    text = flags.getOrDefault(list.name(), text);
+    String text = flags.getOrDefault(list.name(), environment.get(list.environmentName()));
+    Given inFile = given.get(list.name());
     try {
-      return list.kind().parse(text);
+      return list.kind()
+          .parse(text != null ? text : inFile == null ? "" : textOf(list, inFile.value));
     } catch (IllegalArgumentException e) {
       // Reported later, when all values are parsed.
       return List.of();
@@ -167,11 +173,12 @@ public final class ConfigLoader {
   }
 
   private void put(String name, String text, String source) {
-    given.put(name, new Given(Secret.of(text.strip()), source));
+    Place place = source.equals(FLAG) ? Place.FLAG : new Place(source, 0);
+    given.put(name, new Given(new Scalar(place, text), source));
   }
 
   /** Reads a variable that other programs know too. As for curl, the one in lower case wins. */
-  private void putCommon(Setting<?> option, String name, Map<String, String> environment) {
+  private void putCommon(Setting<?> option, String name) {
     for (String spelling : List.of(name, name.toLowerCase(Locale.ROOT))) {
       String text = environment.getOrDefault(spelling, "");
       if (!text.isBlank()) {
@@ -216,46 +223,115 @@ public final class ConfigLoader {
     problems.add(option + why + "; use " + option.environmentName() + file + " or --config");
   }
 
-  /** Records the parsed value or a problem. Returns the setting with secrets masked. */
+  /**
+   * Records the parsed value, or else a problem and the default. Returns the setting with secrets
+   * masked.
+   */
   private EffectiveSetting parse(Setting<?> option, Map<String, Object> values) {
     String name = option.name();
-    Given found = given.getOrDefault(name, new Given(Secret.of(option.defaultText()), DEFAULT));
-    try {
-      values.put(name, option.kind().parse(found.text().text()));
-    } catch (IllegalArgumentException e) {
-      problems.add(refusal(option, found, e));
-      return new EffectiveSetting(name, "", found.source());
+    Given found =
+        given.getOrDefault(name, new Given(new Scalar(Place.FLAG, option.defaultText()), DEFAULT));
+    EntrySchema<?> entries = option.kind().entries();
+    int problemsBefore = problems.size();
+    Object value =
+        entries == null
+            ? parse(option, found.value)
+            : new EntryListReader<>(entries, problems).read(name, found.value);
+    values.put(name, value);
+    if (problems.size() > problemsBefore) {
+      refused.add(name);
     }
-    var setting = new EffectiveSetting(name, show(option, found, values.get(name)), found.source());
+    String shown = refused.contains(name) ? "" : show(option, found.value, value);
+    var setting = new EffectiveSetting(name, shown, found.source());
     if (found.source().equals(FLAG) && setting.value().contains(Secret.MASK)) {
       refuseFlag(option);
     }
-    boolean isText = values.get(name) instanceof String || values.get(name) instanceof List;
-    boolean isSafe = !isText || option.kind().holdsSecrets() || found.mayQuote(setting.value());
-    quoted.put(name, isSafe ? setting.value() : Secret.MASK);
+    origins.put(
+        name,
+        new ConfigRules.Origin(
+            found.value.place(), mayBePassword(setting) ? Secret.MASK : setting.value()));
     return setting;
   }
 
-  private static String show(Setting<?> option, Given found, Object value) {
-    if (option.kind().holdsSecrets()) {
-      List<?> items = value instanceof List<?> list ? list : List.of(value);
-      return String.join(",", items.stream().map(String::valueOf).toList());
-    }
-    return value instanceof Duration time ? DurationText.exact(time) : found.text().text();
+  /** A password is easily put where the name of its file belongs. */
+  private static boolean mayBePassword(EffectiveSetting setting) {
+    return setting.name().matches(".*(password|secret|keys)-file")
+        && !setting.source().equals(FLAG)
+        && !setting.value().isEmpty()
+        && !new File(setting.value().replaceFirst("(?<=[^/])/.*", "")).exists();
   }
 
-  private static String refusal(Setting<?> option, Given found, IllegalArgumentException e) {
-    String wrong = e instanceof InvalidListItemException item ? item.part() : found.text().text();
-    String hint =
-        option.equals(Settings.EXPECT_IDS) && e.getCause() != null
-            ? ": " + Secret.quote(String.valueOf(e.getCause().getMessage()))
-            : AddressCharacterException.hint(e);
-    if (option.kind().holdsSecrets() || !found.mayQuote(wrong)) {
-      String at = e instanceof InvalidListItemException item ? " (item " + item.number() + ")" : "";
-      wrong = Secret.MASK + at;
-      hint = hint.replaceFirst("(?s)( at position |, was |: \").*", "");
+  private Object parse(Setting<?> option, YamlValue value) {
+    try {
+      return option.kind().parse(textOf(option, value));
+    } catch (IllegalArgumentException e) {
+      List<String> ofItems = new ArrayList<>();
+      if (value instanceof Sequence list && takesList(option)) {
+        list.items().forEach(item -> checkItem(option, item, ofItems));
+      }
+      problems.addAll(ofItems.isEmpty() ? List.of(refusal(option, value, e)) : ofItems);
+      return option.kind().parse(option.defaultText());
     }
-    String from = found.source().equals(FLAG) ? "" : " (" + found.source() + ")";
-    return new Violation(option.name(), option.bound(), wrong).message() + hint + from;
+  }
+
+  private void checkItem(Setting<?> option, YamlValue item, List<String> found) {
+    try {
+      if (item instanceof Scalar) {
+        option.kind().parse(textOf(option, item));
+      } else if (!(item instanceof Absent)) {
+        String problem =
+            " must be a list of single values, but has %s; put a value in quotes if it contains ': '";
+        found.add(item.place().describe(option + problem.formatted(item.shape())));
+      }
+    } catch (IllegalArgumentException e) {
+      found.add(refusal(option, item, e));
+    }
+  }
+
+  private static boolean takesList(Setting<?> option) {
+    return option.bound().contains("separated by commas")
+        || option.kind().parse(option.defaultText()) instanceof List;
+  }
+
+  /** Returns a value as a flag would give it. Throws if it has another shape. */
+  private String textOf(Setting<?> option, YamlValue value) {
+    return switch (value) {
+      case Absent _ -> "";
+      case Scalar one when option.kind().holdsSecrets() -> one.text().strip();
+      case Scalar one -> PrivateFiles.expandHome(one.text().strip(), environment);
+      case Sequence list when takesList(option) ->
+          list.items().stream().map(item -> textOf(option, item)).collect(Collectors.joining(","));
+      case Sequence _, Mapping _ -> throw new IllegalArgumentException("wrong shape");
+    };
+  }
+
+  private String show(Setting<?> option, YamlValue typed, Object value) {
+    if (option.kind().holdsSecrets()) {
+      List<?> items = value instanceof List<?> list ? list : List.of(value);
+      return String.join(
+          option.kind().entries() == null ? "," : "\n",
+          items.stream().map(String::valueOf).toList());
+    }
+    return switch (value) {
+      case Duration time -> DurationText.exact(time);
+      case Boolean truth -> truth.toString();
+      default -> textOf(option, typed);
+    };
+  }
+
+  private static String refusal(Setting<?> option, YamlValue value, IllegalArgumentException e) {
+    String wrong = value instanceof Scalar one ? one.text().strip() : value.shape();
+    String hint = AddressCharacterException.hint(e);
+    if (option.kind().holdsSecrets() && value instanceof Scalar) {
+      wrong =
+          Secret.MASK
+              + (e instanceof InvalidListItemException item ? " (item " + item.number() + ")" : "");
+      hint = Url.hintWithoutSecret(e);
+    } else if (e instanceof InvalidListItemException item) {
+      wrong = item.part();
+    }
+    return value
+        .place()
+        .describe(new Violation(option.name(), option.bound(), wrong).message() + hint);
   }
 }

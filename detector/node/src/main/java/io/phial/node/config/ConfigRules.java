@@ -13,20 +13,28 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Checks constraints between settings and builds the {@link NodeConfig}. */
 final class ConfigRules {
 
+  /**
+   * Where a setting was given.
+   *
+   * @param shown its value as messages may show it
+   */
+  record Origin(Place place, String shown) {}
+
   private final Map<String, Object> values;
-  private final Map<String, String> texts;
+  private final Map<String, Origin> origins;
+  private final Map<String, String> environment;
+  private final boolean needsSecrets;
   private final List<String> problems;
   private final List<String> warnings;
 
@@ -34,23 +42,39 @@ final class ConfigRules {
    * Takes values that were already validated individually.
    *
    * @param values by option name
-   * @param shown the values as messages may show them
+   * @param needsSecrets false if a file with secrets may be missing
    * @param problems collects errors
    * @param warnings collects warnings
    */
   ConfigRules(
       Map<String, Object> values,
-      Map<String, String> shown,
+      Map<String, Origin> origins,
+      Map<String, String> environment,
+      boolean needsSecrets,
       List<String> problems,
       List<String> warnings) {
     this.values = values;
-    this.texts = shown;
+    this.origins = origins;
+    this.environment = environment;
+    this.needsSecrets = needsSecrets;
     this.problems = problems;
     this.warnings = warnings;
   }
 
-  /** Checks the constraints between settings. */
-  void check() {
+  /** Returns the configuration, or null if it has added a problem. Reads the secret files. */
+  @Nullable NodeConfig checkAndBuild() {
+    check();
+    if (!problems.isEmpty()) {
+      // Nothing can be built, but the errors of these files belong in the same run.
+      AlertSettings.read(this);
+      declared();
+      return null;
+    }
+    NodeConfig config = build();
+    return problems.isEmpty() ? config : null;
+  }
+
+  private void check() {
     checkAddresses();
     checkPorts();
     checkJoin();
@@ -223,25 +247,67 @@ final class ConfigRules {
 
   private <T extends Comparable<T>> void atLeast(Setting<T> option, Setting<T> least) {
     if (of(option).compareTo(of(least)) < 0) {
-      violated(option, "at least " + least.name() + " (" + texts.get(least.name()) + ")");
+      violated(option, "at least " + least.name() + " (" + origin(least).shown() + ")");
     }
+  }
+
+  private Origin origin(Setting<?> option) {
+    return Objects.requireNonNull(origins.get(option.name()));
   }
 
   void violated(Setting<?> option, String bound) {
-    problems.add(
-        new Violation(option.name(), bound, String.valueOf(texts.get(option.name()))).message());
+    Origin origin = origin(option);
+    String problem = new Violation(option.name(), bound, origin.shown()).message();
+    refuse(origin.place().line() > 0 ? origin.place().describe(problem) : problem);
   }
 
-  /** Builds the configuration. Call only after validation succeeds. */
-  NodeConfig build() {
-    NodeConfig.Gossip gossip = gossip();
-    Set<String> ids = new HashSet<>();
-    of(Settings.EXPECT_IDS).forEach(one -> ids.add(one.id()));
-    if (of(Settings.PROBE_TARGETS).stream().anyMatch(one -> ids.contains(one.id()))) {
-      violated(
-          Settings.PROBE_TARGETS,
-          "free of the ids in expect.ids, because each probe is expected anyway");
+  /** As {@link #violated}, for a setting that names a file with secrets. */
+  void unusableFile(Setting<String> option, String bound) {
+    if (isNeeded(of(option))) {
+      violated(option, bound);
     }
+  }
+
+  private boolean isNeeded(String secretFile) {
+    return needsSecrets || new File(secretFile).canRead();
+  }
+
+  void refuse(String problem) {
+    problems.add(problem);
+  }
+
+  /** Joins the three lists of expectations, and reads their secrets. */
+  private DeclaredSet declared() {
+    Map<String, DeclaredExpectation> byId = new LinkedHashMap<>();
+    for (var list : List.of(Settings.EXPECTATIONS, Settings.EXPECT_IDS, Settings.PROBE_TARGETS)) {
+      for (DeclaredExpectation one : of(list)) {
+        if (byId.putIfAbsent(one.id(), one) != null) {
+          refuse(
+              one.place()
+                  .describe(
+                      one.id()
+                          + " must be in only one of expectations, expect.ids and probe.targets"));
+        } else if (one.hasMask()) {
+          refuse(
+              one.place()
+                  .describe(
+                      one.id()
+                          + ": the settings need the real secret or query, not the mask "
+                          + Secret.MASK));
+        }
+      }
+    }
+    return new DeclaredSet(DeclaredSet.SETTINGS, List.copyOf(byId.values()), of(Settings.MUTES))
+        .withSecrets(
+            one -> {
+              String file = PrivateFiles.expandHome(one.secretFile(), environment);
+              return isNeeded(file) ? Path.of(file) : null;
+            },
+            problems);
+  }
+
+  private NodeConfig build() {
+    NodeConfig.Gossip gossip = gossip();
     return new NodeConfig(
         Map.copyOf(values),
         node(),
@@ -261,7 +327,8 @@ final class ConfigRules {
             webhookSecret(),
             DerivedLimits.WEBHOOK_TIMEOUT,
             DerivedLimits.WEBHOOK_PAUSE_MAX),
-        AlertSettings.read(this));
+        AlertSettings.read(this),
+        declared());
   }
 
   /** Resolves {@code auto}: a node without {@code join} runs standalone. */
@@ -305,7 +372,7 @@ final class ConfigRules {
     if (of(Settings.GOSSIP_SEAL) != SealKind.SEALED) {
       warnings.add(
           "gossip.seal is "
-              + texts.get(Settings.GOSSIP_SEAL.name())
+              + origin(Settings.GOSSIP_SEAL).shown()
               + ": anyone who can reach the gossip port can forge messages between nodes");
     }
     if (!of(Settings.GOSSIP_KEYS).isEmpty()) {
@@ -325,7 +392,7 @@ final class ConfigRules {
       return shared(
           KeyRing.parse(PrivateFiles.read(file).text()), Settings.GOSSIP_KEYS_FILE, bound);
     } catch (IllegalArgumentException e) {
-      violated(Settings.GOSSIP_KEYS_FILE, fileBound(file, Settings.GOSSIP_KEYS));
+      unusableFile(Settings.GOSSIP_KEYS_FILE, fileBound(file, Settings.GOSSIP_KEYS));
       return null;
     }
   }
@@ -444,8 +511,11 @@ final class ConfigRules {
       return found;
     }
     String bound = fileBound(file, Settings.CLIENTS_SECRET);
-    String shown = of(option).isEmpty() ? file : String.valueOf(texts.get(option.name()));
-    problems.add(new Violation(option.name(), bound, shown).message());
+    if (of(option).equals(file)) {
+      unusableFile(option, bound);
+    } else {
+      refuse(new Violation(option.name(), bound, file).message());
+    }
     return List.of(Secret.of(""));
   }
 

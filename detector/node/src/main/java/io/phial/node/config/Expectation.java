@@ -1,6 +1,5 @@
 package io.phial.node.config;
 
-import io.phial.common.AddressCharacterException;
 import io.phial.common.DurationText;
 import io.phial.common.Secret;
 import io.phial.core.spec.Schedule;
@@ -14,8 +13,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param management null unless a controller keeps it up to date
  * @param chosen which of {@code grace} and {@code timeout} were given. Their defaults depend on the
  *     schedule, and must follow when that changes.
+ * @param set the name of the {@link DeclaredSet} that owns it; empty for none
  */
 public record Expectation(
     String id,
@@ -43,10 +41,8 @@ public record Expectation(
     boolean isPostOnly,
     AlertAnnotations notes,
     @Nullable ControllerStatus management,
-    Set<String> chosen) {
-
-  /** The most expectations in the settings. */
-  public static final int COUNT_MAX = 1_000;
+    Set<String> chosen,
+    String set) {
 
   /** What comes before the secret in the path of a ping URL. */
   public static final String PING_PATH = "/ping/";
@@ -58,12 +54,9 @@ public record Expectation(
   private static final String GRACE_CHOSEN = "grace-chosen";
 
   private static final Set<String> SCHEDULE_OPTIONS =
-      Set.of("cron", "tz", "interval", "grace", "max-run", "post-only");
+      Set.of("cron", "on-calendar", "tz", "interval", "grace", "max-run", "post-only");
 
-  private static final Pattern LAST_OPTION =
-      Pattern.compile(
-          "\\s(min|cron|tz|interval|grace|max-run|post-only|secret-file|timeout|failures|status|text|warn-before|proxy"
-              + "|description|runbook)=('[^']*'|\"[^\"]*\"|\\S+)$");
+  private static final String SET = "set";
 
   /** What is expected. */
   public enum Kind {
@@ -94,18 +87,18 @@ public record Expectation(
           "a group cannot have a " + (probe == null ? "schedule" : "url"));
     } else if (schedule != null && probe != null) {
       throw new IllegalArgumentException(
-          "a probe takes none of cron, tz, grace, max-run and post-only");
+          "a probe takes none of cron, on-calendar, tz, grace, max-run and post-only");
     } else if (schedule != null
         && management == null
         && schedule.cron().isEmpty()
         && schedule.intervalNanos() == 0) {
-      throw new IllegalArgumentException("a schedule needs cron or interval");
+      throw new IllegalArgumentException("a job needs cron, on-calendar or interval");
     }
   }
 
   /** Expects a client or a group without a schedule. */
   public Expectation(String id, int min) {
-    this(id, min, null, null, "", false, AlertAnnotations.NONE, null, Set.of());
+    this(id, min, null, null, "", false, AlertAnnotations.NONE, null, Set.of(), "");
   }
 
   /** Reads the {@link #options}, and ignores others. */
@@ -122,7 +115,7 @@ public record Expectation(
         !isJob
             ? null
             : new Schedule(
-                options.getOrDefault("cron", ""),
+                Calendars.expressionOf(options),
                 options.getOrDefault("tz", ""),
                 duration("interval", options, Duration.ZERO).toNanos(),
                 duration("grace", options, Duration.ZERO).toNanos(),
@@ -134,12 +127,12 @@ public record Expectation(
         isProbe ? ProbeTarget.of(options) : null,
         "",
         ValueTypes.truth().parse(options.getOrDefault("post-only", "false")),
-        new AlertAnnotations(
-            options.getOrDefault("description", ""), options.getOrDefault("runbook", "")),
+        AlertAnnotations.of(options),
         ControllerStatus.of(options),
         Stream.of(GRACE, TIMEOUT)
             .filter(name -> !duration(name, options, Duration.ZERO).isZero())
-            .collect(Collectors.toSet()));
+            .collect(Collectors.toSet()),
+        options.getOrDefault(SET, ""));
   }
 
   /**
@@ -197,6 +190,7 @@ public record Expectation(
       return all;
     }
     Map<String, String> all = new HashMap<>(notes.options());
+    all.put(SET, set);
     boolean isUntouched =
         Collections.disjoint(change.keySet(), SCHEDULE_OPTIONS)
             && Collections.disjoint(change.keySet(), ProbeTarget.OPTIONS);
@@ -205,7 +199,7 @@ public record Expectation(
           .forEach((name, value) -> {
             boolean stays =
                 (name.equals("url") || name.equals(ProbeSecrets.OPTION))
-                    ? !change.containsKey("cron")
+                    ? !change.containsKey("cron") && !change.containsKey("on-calendar")
                     : name.equals("post-only") && !change.containsKey("url");
             if (!name.equals("min") && (isUntouched || stays)) {
               all.put(name, value);
@@ -221,10 +215,10 @@ public record Expectation(
    */
   public Map<String, String> editedBy(Map<String, String> change) {
     Map<String, String> all = options();
-    if (schedule != null && !change.getOrDefault("cron", "").isEmpty()) {
-      all.remove("interval");
+    if (schedule != null && !Calendars.expressionOf(change).isEmpty()) {
+      all.keySet().removeAll(Set.of("cron", "on-calendar", "interval"));
     } else if (schedule != null && !change.getOrDefault("interval", "").isEmpty()) {
-      all.keySet().removeAll(Set.of("cron", "tz"));
+      all.keySet().removeAll(Set.of("cron", "on-calendar", "tz"));
     }
     merged(all, change).values().removeIf(String::isEmpty);
     return all;
@@ -274,6 +268,7 @@ public record Expectation(
     options.put("min", Integer.toString(min));
     options.putAll(notes.options());
     options.putAll(management == null ? Map.of() : management.options());
+    options.putAll(set.isEmpty() ? Map.of() : Map.of(SET, set));
     return options;
   }
 
@@ -290,7 +285,7 @@ public record Expectation(
     Map<String, String> shown = effectiveOptions();
     shown.remove("min");
     shown.putAll(probe == null ? Map.of() : probe.shownOptions());
-    return text() + (shown.isEmpty() ? "" : " " + shown);
+    return text() + (shown.isEmpty() ? "" : " " + shown.toString().replace('\n', ','));
   }
 
   /** Returns whether both are the same but for what a controller has seen of the workload. */
@@ -316,7 +311,7 @@ public record Expectation(
   public Map<String, String> scheduleOptions() {
     Map<String, String> options = new LinkedHashMap<>();
     if (schedule != null) {
-      options.put("cron", schedule.cron());
+      Calendars.putExpression(schedule.cron(), options);
       options.put("tz", schedule.zone());
       options.put("interval", DurationText.exact(schedule.intervalNanos()));
       options.put("grace", DurationText.exact(schedule.graceNanos()));
@@ -334,64 +329,19 @@ public record Expectation(
 
   /** Returns a copy with another ping secret. */
   public Expectation withSecretHash(String hash) {
-    return new Expectation(id, min, schedule, probe, hash, isPostOnly, notes, management, chosen);
+    return new Expectation(
+        id, min, schedule, probe, hash, isPostOnly, notes, management, chosen, set);
+  }
+
+  /** Returns a copy that belongs to another set. */
+  public Expectation inSet(String name) {
+    return new Expectation(
+        id, min, schedule, probe, secretHash, isPostOnly, notes, management, chosen, name);
   }
 
   /** Returns a prefix without its final slashes, unless it would then select other groups. */
   public static String groupOf(String prefix) {
     return prefix.replaceFirst("(?<=[^-/_.:*])/+$", "");
-  }
-
-  /** Reads an item of the setting, and the file that it names. Blocks. */
-  static Expectation parse(String text) {
-    Map<String, String> options = new HashMap<>();
-    String id = takeOptions(text, options);
-    Expectation parsed = of(id, options);
-    String file = options.get("secret-file");
-    if (file == null) {
-      return parsed;
-    }
-    String secret = PrivateFiles.read(file).text().strip();
-    if (parsed.schedule == null || !secret.matches("[\\w-]{22,128}")) {
-      throw new IllegalArgumentException(
-          "secret-file needs a schedule, and a readable file with 22 to 128 characters of A-Z a-z 0-9 _ -");
-    }
-    return parsed.withSecretHash(hashOf(secret));
-  }
-
-  /** Reads an item of {@code probe.targets}: an id, a URL and options. Blocks. */
-  static Expectation parseProbe(String text) {
-    Map<String, String> options = new HashMap<>();
-    String[] words = takeOptions(text.strip(), options).split("\\s+", -1);
-    ValueTypes.require(words.length == 2);
-    if (Url.parse(words[1]).uri().getFragment() != null) {
-      throw new AddressCharacterException(words[1], words[1].indexOf('#'));
-    }
-    options.put("url", words[1]);
-    String file = options.get("secret-file");
-    if (file != null) {
-      String secrets = PrivateFiles.read(file).text();
-      if (secrets.isBlank()) {
-        throw new IllegalArgumentException("secret-file must be a readable file that is not empty");
-      }
-      options.put(ProbeSecrets.OPTION, secrets);
-    }
-    return of(words[0], options);
-  }
-
-  /** Moves the options at the end of an item to a map, and returns the rest. */
-  private static String takeOptions(String item, Map<String, String> options) {
-    String rest = item;
-    for (Matcher last = LAST_OPTION.matcher(rest); last.find(); last.reset(rest)) {
-      options.put(last.group(1), last.group(2).replaceFirst("^['\"](.*).$", "$1"));
-      rest = rest.substring(0, last.start()).strip();
-    }
-    // An id may contain spaces, so a mistyped option would silently become a part of it.
-    if (rest.matches(".* [a-z-]+=.*")) {
-      throw new IllegalArgumentException(
-          "an option is unknown, or a value with spaces has no quotes");
-    }
-    return rest;
   }
 
   /** Returns the id, and a group's minimum as in the settings. */

@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,19 +27,13 @@ public record NodeConfig(
     Clients clients,
     Log log,
     Webhooks webhooks,
-    AlertSettings delivery) {
+    AlertSettings delivery,
+    DeclaredSet declared) {
 
   /** Returns the value of a setting as it was given, or its default. */
   @SuppressWarnings("unchecked") // The setting's own ValueType parsed the value.
   public <T> T get(Setting<T> setting) {
     return (T) Objects.requireNonNull(values.get(setting.name()));
-  }
-
-  /** Returns the expectations of {@code expect.ids} and {@code probe.targets}. */
-  public List<Expectation> expectations() {
-    return Stream.of(Settings.EXPECT_IDS, Settings.PROBE_TARGETS)
-        .flatMap(list -> get(list).stream())
-        .toList();
   }
 
   /**

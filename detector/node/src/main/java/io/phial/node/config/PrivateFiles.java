@@ -2,12 +2,13 @@ package io.phial.node.config;
 
 import io.phial.common.Secret;
 import io.phial.membership.wire.KeyRing;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
@@ -15,6 +16,8 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
+import org.yaml.snakeyaml.reader.UnicodeReader;
 
 /** Reads files with secrets, and writes files that only this user can read. All methods block. */
 public final class PrivateFiles {
@@ -110,14 +113,24 @@ public final class PrivateFiles {
     }
   }
 
-  /** Returns the content of a file, which is empty if the file is unreadable or too long. */
-  static Secret read(String file) {
+  /**
+   * Returns the content of a file, which is empty if the file is unreadable or too long. A
+   * byte-order mark chooses the encoding, and is no part of the content.
+   */
+  public static Secret read(String file) {
     try (InputStream in = Files.newInputStream(Path.of(file))) {
       byte[] all = in.readNBytes(SECRET_BYTES_MAX + 1);
-      return Secret.of(
-          all.length > SECRET_BYTES_MAX ? "" : new String(all, StandardCharsets.UTF_8));
-    } catch (IOException e) {
+      var text = new UnicodeReader(new ByteArrayInputStream(all));
+      return Secret.of(all.length > SECRET_BYTES_MAX ? "" : text.readAllAsString());
+    } catch (IOException | InvalidPathException e) {
       return Secret.of("");
     }
+  }
+
+  /** Replaces a leading {@code ~/} by the home directory, as a shell would. */
+  public static String expandHome(String path, Map<String, String> environment) {
+    return path.startsWith("~/")
+        ? environment.getOrDefault("HOME", System.getProperty("user.home")) + path.substring(1)
+        : path;
   }
 }

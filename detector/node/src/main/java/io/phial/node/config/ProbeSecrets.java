@@ -37,8 +37,8 @@ public record ProbeSecrets(Map<String, Secret> headers) {
   /** Reads lines. Throws {@link IllegalArgumentException} with the {@link #RULE}. */
   static ProbeSecrets parse(String text) {
     Map<String, Secret> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-    for (String line : text.lines().filter(one -> !one.isBlank()).toList()) {
-      Matcher header = HEADER.matcher(line.strip());
+    for (String line : text.lines().map(String::strip).filter(one -> !one.isEmpty()).toList()) {
+      Matcher header = HEADER.matcher(line);
       if (line.startsWith(USER) && line.contains(":")) {
         headers.put("Authorization", Url.basic(line.substring(USER.length())));
       } else if (header.matches()) {

@@ -88,7 +88,7 @@ public record ProbeTarget(
         "url must be at most " + URL_CHARS_MAX + " characters");
     require(
         interval.compareTo(INTERVAL_MIN) >= 0 && interval.compareTo(INTERVAL_MAX) <= 0,
-        "the interval of a probe must be 100ms to 24h");
+        "interval of a probe must be 100ms to 24h");
     require(
         timeout.toMillis() > 0 && timeout.compareTo(shorter(interval, TIMEOUT_MAX)) <= 0,
         "timeout must be 1ms to 60s, and at most the interval");

@@ -27,7 +27,6 @@ public final class Settings {
 
   private static final int TYPOS_MAX = 2;
   static final int HOSTS_MAX = 64;
-  static final int TARGETS_MAX = 10_000;
 
   // Must come first, because each declaration below adds to this list.
   private static final List<Setting<?>> OPTIONS = new ArrayList<>();
@@ -304,12 +303,30 @@ public final class Settings {
               "Allow an address other than loopback without access control. Anyone who reaches"
                   + " the node can then read and change every verdict.");
 
-  static final Setting<List<Expectation>> PROBE_TARGETS =
-      option("probe.targets", ValueTypes.targets(TARGETS_MAX), "")
+  public static final Setting<List<DeclaredExpectation>> EXPECTATIONS =
+      option(
+              "expectations",
+              ValueTypes.entries("[entries](entries.md#expectations)", DeclaredExpectation.SCHEMA),
+              "")
           .help(
-              "Services that the nodes probe. Example: `www https://example.com/ "
-                  + "interval=30s`. Give all nodes the same list. It is reloaded when its file "
-                  + "changes.");
+              "Clients that must exist, jobs, probes, and groups that need a minimum of live members. "
+                  + "Give all nodes the same list. It is reloaded when its file or one of its secret files changes.");
+  public static final Setting<List<RecurringMute>> MUTES =
+      option(
+              "mutes",
+              ValueTypes.entries("[entries](entries.md#recurring-mutes)", RecurringMute.SCHEMA),
+              "")
+          .help(
+              "Maintenance windows that repeat. Give all nodes the same list. It is reloaded when its file changes.");
+  public static final Setting<List<DeclaredExpectation>> PROBE_TARGETS =
+      option(
+              "probe.targets",
+              ValueTypes.entries(
+                  "[entries](entries.md#the-one-line-form), separated by commas",
+                  DeclaredExpectation.SCHEMA.requiring("url")),
+              "")
+          .help(
+              "Further `expectations` that are all probes, for a flag or a variable. Example: `site/www https://www.example.com/ interval=10s`.");
   public static final Setting<Boolean> PROBE_LINK_LOCAL =
       option("probe.link-local", ValueTypes.truth(), "false")
           .help(
@@ -320,12 +337,15 @@ public final class Settings {
           .help(
               "The only networks that probes may call, such as `10.1.0.0/16,2001:db8::/32`. "
                   + "Empty: all. Anyone who may add a probe can learn what their hosts answer.");
-  public static final Setting<List<Expectation>> EXPECT_IDS =
-      option("expect.ids", ValueTypes.expectations(), "")
+  public static final Setting<List<DeclaredExpectation>> EXPECT_IDS =
+      option(
+              "expect.ids",
+              ValueTypes.entries(
+                  "[entries](entries.md#the-one-line-form), separated by commas",
+                  DeclaredExpectation.SCHEMA),
+              "")
           .help(
-              "Clients that must exist, jobs with their schedules, and groups that need a minimum of live members. "
-                  + "Example: `billing, backup cron='0 3 * * 1-5', shop/web min=2`. Give all nodes the same list."
-                  + " It is reloaded when its file changes.");
+              "Further `expectations`, for a flag or a variable. Example: `billing, backup cron='0 3 * * 1-5', shop/web min=2`.");
   public static final Setting<Duration> EXPECT_WITHIN =
       option("expect.within", ValueTypes.duration("1s", "31d"), "1m")
           .help(
@@ -351,7 +371,10 @@ public final class Settings {
                   + " of health. If its subject fails again before that, or within this time afterwards, "
                   + "it must stay healthy for this long. A longer time turns repeated crashes into one alert, but reports their end later.");
   static final Setting<List<AlertReceiver>> ALERTS_RECEIVERS =
-      option("alerts.receivers", ValueTypes.receivers(), "")
+      option(
+              "alerts.receivers",
+              ValueTypes.entries("[entries](entries.md#receivers)", AlertReceiver.SCHEMA),
+              "")
           .alias("--alert-to")
           .help(
               "Chats and Alertmanagers that get the alerts; a URL alone is enough. Give all "
@@ -359,12 +382,18 @@ public final class Settings {
                   + " URLs without a secret.");
   static final Setting<String> ALERTS_RECEIVERS_FILE =
       option("alerts.receivers-file", ValueTypes.path(), "")
-          .help("File to use instead of `alerts.receivers`, with one receiver per line.");
+          .help(
+              "File to use instead of `alerts.receivers`, with the same YAML list or one receiver per line.");
   static final Setting<Duration> ALERTS_REMIND =
       option("alerts.remind", ValueTypes.duration("0s", "31d"), "4h")
           .help("Time until a chat is reminded of open alerts, 0s for never.");
   static final Setting<List<AlertReceiver>> ALERTS_WATCHDOG_URL =
-      option("alerts.watchdog-url", ValueTypes.watchdog(), "")
+      option(
+              "alerts.watchdog-url",
+              ValueTypes.entries(
+                  "a URL, or an [entry](entries.md#receivers) with headers",
+                  AlertReceiver.WATCHDOG_SCHEMA),
+              "")
           .help(
               "URL that gets a POST every minute while the cluster can judge clients and deliver"
                   + " alerts. Let it alert you when the requests stop.");
@@ -576,12 +605,17 @@ public final class Settings {
     }
   }
 
-  /** Suggests a similar name for an unknown setting, or points to the reference. */
-  static String advice(String unknown, Function<Setting<?>, String> spelling) {
+  /** Returns the name of the setting that an unknown one may be meant for. */
+  static Optional<String> similar(String unknown, Function<Setting<?>, String> spelling) {
     return OPTIONS.stream()
         .map(spelling)
         .filter(name -> EditDistance.distance(name, unknown) <= TYPOS_MAX)
-        .min(Comparator.comparingInt(name -> EditDistance.distance(name, unknown)))
+        .min(Comparator.comparingInt(name -> EditDistance.distance(name, unknown)));
+  }
+
+  /** Suggests a similar name for an unknown setting, or points to the reference. */
+  static String advice(String unknown, Function<Setting<?>, String> spelling) {
+    return similar(unknown, spelling)
         .map(name -> "; did you mean " + name + "?")
         .orElse("; docs/reference/settings.md lists the settings");
   }

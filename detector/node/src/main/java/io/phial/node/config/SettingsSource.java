@@ -1,5 +1,6 @@
 package io.phial.node.config;
 
+import io.phial.common.Secret;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +18,8 @@ public final class SettingsSource {
   /** The settings that take effect without a restart. */
   private static final Set<String> RELOADED =
       Stream.of(
+              Settings.EXPECTATIONS,
+              Settings.MUTES,
               Settings.EXPECT_IDS,
               Settings.PROBE_TARGETS,
               Settings.ALERTS_RECEIVERS,
@@ -25,6 +28,17 @@ public final class SettingsSource {
           .map(Setting::name)
           .collect(Collectors.toSet());
 
+  /**
+   * The files with secrets that only a start reads. Keys and certificates have their own reloads.
+   */
+  private static final List<Setting<String>> READ_AT_START =
+      List.of(
+          Settings.BROKER_PASSWORD_FILE,
+          Settings.WEBHOOKS_SECRET_FILE,
+          Settings.AUTH_SIGN_IN_SECRET_FILE);
+
+  private final Map<String, Secret> secretsAtStart;
+  private volatile Map<String, Secret> latestSecrets;
   private final @Nullable Path file;
   private final Map<String, String> environment;
   private final Map<String, String> flags;
@@ -44,6 +58,8 @@ public final class SettingsSource {
     this.flags = flags;
     first = ConfigLoader.load(file, environment, flags);
     latest = first;
+    secretsAtStart = secretsOf(first);
+    latestSecrets = secretsAtStart;
     // A file may have changed since it was read, so the first poll that finds any reads it again.
     loadedStamps = List.of();
   }
@@ -65,11 +81,17 @@ public final class SettingsSource {
   public List<String> awaitingRestart() {
     Map<String, EffectiveSetting> now = byName(latest);
     return first.settings().stream()
+        .filter(one -> !RELOADED.contains(one.name()))
         .filter(one ->
-            !RELOADED.contains(one.name())
-                && !now.getOrDefault(one.name(), one).value().equals(one.value()))
+            !now.getOrDefault(one.name(), one).value().equals(one.value())
+                || !Objects.equals(secretsAtStart.get(one.name()), latestSecrets.get(one.name())))
         .map(EffectiveSetting::name)
         .toList();
+  }
+
+  private static Map<String, Secret> secretsOf(ConfigLoader.Loaded loaded) {
+    return READ_AT_START.stream()
+        .collect(Collectors.toMap(Setting::name, it -> PrivateFiles.read(loaded.config().get(it))));
   }
 
   private static Map<String, EffectiveSetting> byName(ConfigLoader.Loaded loaded) {
@@ -97,6 +119,7 @@ public final class SettingsSource {
         ConfigLoader.Loaded loaded = ConfigLoader.load(file, environment, flags);
         if (stamps.equals(stamps())) {
           latest = loaded;
+          latestSecrets = secretsOf(loaded);
           loadedStamps = stamps;
           failure = null;
           return true;
@@ -113,8 +136,16 @@ public final class SettingsSource {
   }
 
   private List<String> stamps() {
+    NodeConfig config = latest.config();
+    Stream<String> ofEntries =
+        Stream.of(Settings.EXPECTATIONS, Settings.EXPECT_IDS, Settings.PROBE_TARGETS)
+            .flatMap(list -> config.get(list).stream())
+            .map(one -> PrivateFiles.expandHome(one.secretFile(), environment));
     return Stream.of(
-            Objects.toString(file, ""), latest.config().get(Settings.ALERTS_RECEIVERS_FILE))
+            Stream.of(Objects.toString(file, ""), config.get(Settings.ALERTS_RECEIVERS_FILE)),
+            READ_AT_START.stream().map(config::get),
+            ofEntries)
+        .flatMap(names -> names)
         .filter(name -> !name.isEmpty())
         .map(SettingsSource::stamp)
         .toList();

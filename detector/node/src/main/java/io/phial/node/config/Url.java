@@ -68,6 +68,12 @@ public record Url(URI uri, String host, int port, Secret authorization) {
     return url.withUser(URLDecoder.decode(encoded, StandardCharsets.UTF_8));
   }
 
+  /** Says which character an address must not have, but nothing else about it. May be empty. */
+  static String hintWithoutSecret(IllegalArgumentException refusal) {
+    return AddressCharacterException.hint(refusal)
+        .replaceFirst("(?s)( at position |, was |: \").*", "");
+  }
+
   Url withUser(String userAndPassword) {
     return new Url(uri, host, port, basic(userAndPassword));
   }

@@ -8,15 +8,12 @@ import io.phial.membership.wire.KeyRing;
 import io.phial.protocol.ClientIds;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** The value types that settings use. */
 final class ValueTypes {
@@ -27,11 +24,7 @@ final class ValueTypes {
   private static final Pattern HOST_NAME =
       Pattern.compile("\\w[\\w-]{0,62}(\\.\\w[\\w-]{0,62})*\\.?");
   private static final Pattern ENDS_IN_URL_PATH = Pattern.compile("://[^\\s/?]*[/?]\\S*$");
-  private static final Pattern ENDS_IN_QUOTES = Pattern.compile("\\s[a-z-]+=('[^']*|\"[^\"]*)$");
   private static final Pattern STARTS_ITEM = Pattern.compile("$|\\s|(\\S+\\s+)?\\w+://");
-
-  /** An item of a list, in which a quoted value may contain commas. */
-  private static final Pattern EXPECTATION = Pattern.compile("(?:='[^']*'|=\"[^\"]*\"|[^,])++");
 
   private ValueTypes() {}
 
@@ -70,45 +63,24 @@ final class ValueTypes {
     return new ValueType<>(
         number.bound() + " or off",
         text ->
-            text.equals("off") ? Integer.valueOf(ClientProtocolSettings.OFF) : number.parse(text));
+            // A template that follows YAML 1.1 turns off into false.
+            text.matches("(?i)off|false")
+                ? Integer.valueOf(ClientProtocolSettings.OFF)
+                : number.parse(text));
   }
 
-  /** Probe targets with unique ids. */
-  static ValueType<List<Expectation>> targets(int max) {
-    return list(
-        max,
-        "of ID URL [interval=5s] [timeout=5s] [failures=4] [status=200] [text='Welcome'] [secret-file=PATH] [warn-before=14d] [proxy=true]"
-            + " [description='TEXT'] [runbook=URL], separated by commas; a URL begins with "
-            + oneOf(ProbeTarget.Kind.allSchemes()),
-        text -> itemsWithUrls(text, max, Expectation::parseProbe),
-        all -> isDistinct(all.stream().map(Expectation::id)));
+  /** A list of entries. They mask their own secrets. */
+  static <T> ValueType<List<T>> entries(String what, EntrySchema<T> schema) {
+    String bound = schema.countMax() == 1 ? what : "at most " + schema.countMax() + " " + what;
+    return new ValueType<>(bound, schema::parse, true, schema);
   }
 
-  /** Expectations with unique ids and secrets. */
-  static ValueType<List<Expectation>> expectations() {
-    return list(
-        Expectation.COUNT_MAX,
-        "different ids, separated by commas, each with [min=N] or with [cron='0 3 * * *' [tz=UTC]]"
-            + " [interval=1h] [grace=1h] [max-run=2h] [post-only=true] and its own [secret-file=PATH],"
-            + " and with [description='TEXT'] [runbook=URL]",
-        text ->
-            each(
-                EXPECTATION
-                    .matcher(text)
-                    .results()
-                    .map(MatchResult::group)
-                    .filter(item -> !item.isBlank())
-                    .toList(),
-                Expectation::parse),
-        all ->
-            all.size() <= Expectation.COUNT_MAX
-                && isDistinct(all.stream().map(Expectation::id))
-                && isDistinct(
-                    all.stream().map(Expectation::secretHash).filter(hash -> !hash.isEmpty())));
+  static ValueType<Integer> wholeNumber() {
+    return checked("a whole number", Integer::valueOf, n -> true);
   }
 
-  private static boolean isDistinct(Stream<String> values) {
-    return values.allMatch(new HashSet<>()::add);
+  static ValueType<Duration> anyDuration() {
+    return new ValueType<>("a duration such as 90s or 2h30m", Durations::parse);
   }
 
   /** The address of an MQTT broker; empty if unset. */
@@ -174,10 +146,13 @@ final class ValueTypes {
   static ValueType<Boolean> truth() {
     return new ValueType<>(
         "true or false",
-        text -> {
-          require(text.equals("true") || text.equals("false"));
-          return text.equals("true");
-        });
+        text ->
+            // The words of YAML 1.1, which its tools also write.
+            switch (text.toLowerCase(Locale.ROOT)) {
+              case "true", "yes", "on" -> true;
+              case "false", "no", "off" -> false;
+              default -> throw new IllegalArgumentException("out of bounds");
+            });
   }
 
   static <E extends Enum<E>> ValueType<E> choice(Class<E> type) {
@@ -265,25 +240,6 @@ final class ValueTypes {
     return text(
         "an http or https address without a query",
         text -> text.isEmpty() || (Url.parse(text).isHttp() && !text.matches(".*[?#].*")));
-  }
-
-  static ValueType<List<AlertReceiver>> receivers() {
-    return list(
-            AlertReceiver.COUNT_MAX,
-            "of [name] URL [format="
-                + oneOf(AlertReceiver.Format.words())
-                + "] [prefix=shop/] [header=Name:value]"
-                + " [user=U password=P], separated by commas",
-            text -> AlertReceiver.parseAll(text, AlertReceiver.COUNT_MAX),
-            all -> true)
-        .withSecrets();
-  }
-
-  static ValueType<List<AlertReceiver>> watchdog() {
-    return new ValueType<>(
-        "an http or https address, with an optional header=Name:value",
-        text -> AlertReceiver.parseAll(text.isEmpty() ? "" : "watchdog " + text, 1),
-        true);
   }
 
   /** A place to read public keys from. Over plain HTTP, others could replace them. */
@@ -390,9 +346,8 @@ final class ValueTypes {
     for (String part : text.split(",", -1)) {
       int last = items.size() - 1;
       if (last >= 0
-          && (ENDS_IN_QUOTES.matcher(items.get(last)).find()
-              || (!STARTS_ITEM.matcher(part).lookingAt()
-                  && ENDS_IN_URL_PATH.matcher(items.get(last)).find()))) {
+          && !STARTS_ITEM.matcher(part).lookingAt()
+          && ENDS_IN_URL_PATH.matcher(items.get(last)).find()) {
         items.set(last, items.get(last) + "," + part);
       } else {
         items.add(part);
@@ -485,11 +440,5 @@ final class ValueTypes {
     if (!holds) {
       throw new IllegalArgumentException("out of bounds");
     }
-  }
-
-  /** Writes "a, b or c". */
-  private static String oneOf(List<String> words) {
-    int last = words.size() - 1;
-    return String.join(", ", words.subList(0, last)) + " or " + words.get(last);
   }
 }

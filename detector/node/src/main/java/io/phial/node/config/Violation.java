@@ -14,10 +14,17 @@ public record Violation(String option, String bound, String value) {
 
   /** Masks secrets, and truncates long values to keep the message readable. */
   public Violation {
-    value = Secret.quote(value);
-    if (value.length() > VALUE_CHARACTERS_MAX) {
-      value = value.substring(0, VALUE_CHARACTERS_MAX) + "…";
-    }
+    value = shown(value);
+  }
+
+  /** Prepares a refused value for a message. */
+  static String shown(String value) {
+    String text = Secret.quote(value).replaceAll("\\p{Cntrl}", "\uFFFD");
+    // YAML joins a line that lacks its colon to the value before it.
+    text = text.replaceFirst("(?i)(\\s(?:password|secret)\\s).+", "$1" + Secret.MASK);
+    return text.length() > VALUE_CHARACTERS_MAX
+        ? text.substring(0, VALUE_CHARACTERS_MAX) + "…"
+        : text;
   }
 
   /** Returns the error message. */

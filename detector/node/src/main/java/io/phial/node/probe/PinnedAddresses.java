@@ -43,8 +43,7 @@ public final class PinnedAddresses {
 
   private synchronized List<InetAddress> pin(String id, String host, List<InetAddress> present) {
     // A probe may be forgotten and added again before its owner has removed the fact.
-    Row declaration =
-        table.isFromSettings(id) ? null : replicatedStore.present(StorageQuota.EXPECTATION, id);
+    Row declaration = replicatedStore.present(StorageQuota.EXPECTATION, id);
     String probe = host + " " + (declaration == null ? 0 : declaration.generation());
     Row fact = replicatedStore.present(KIND, id);
     List<InetAddress> pinned =

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -51,7 +52,7 @@ public final class ExpectationCounts {
    *     that are live
    * @param failing the single clients that are live but failing, as when half of their checks fail
    * @param known a hash of the expectations that it has counted
-   * @param settings the node's {@link Expectations#settingsHash}
+   * @param settings the node's {@code SettingsApplier.hash}
    * @param slots how many slots it has counted
    */
   record Counts(Map<String, Long> live, Set<String> failing, int known, int settings, int slots) {
@@ -71,6 +72,7 @@ public final class ExpectationCounts {
   private final NodeBus bus;
   private final MultiGauge spare;
   private Map<String, Long> lastSeries = Map.of();
+  private final IntSupplier settingsHash;
   private final GroupScan scan = new GroupScan();
   private final Map<String, Integer> settingsOfPeers = new ConcurrentHashMap<>();
   private final Set<String> wereMet = ConcurrentHashMap.newKeySet();
@@ -99,12 +101,14 @@ public final class ExpectationCounts {
   /** Creates the counter without starting it. */
   public ExpectationCounts(
       Expectations table,
+      IntSupplier settingsHash,
       CertificateExpiries certificates,
       Shards shards,
       ClusterQueries queries,
       NodeBus bus,
       MeterRegistry meters) {
     this.table = table;
+    this.settingsHash = settingsHash;
     this.certificates = certificates;
     this.shards = shards;
     this.queries = queries;
@@ -167,9 +171,21 @@ public final class ExpectationCounts {
   /** Returns what is wrong, one sentence each. */
   public List<String> problems() {
     return settingsOfPeers.entrySet().stream()
-        .filter(peer -> peer.getValue() != table.settingsHash())
-        .map(peer -> "expect.ids or probe.targets differs between this node and " + peer.getKey())
+        .filter(peer -> peer.getValue() != settingsHash.getAsInt())
+        .map(peer ->
+            "the expectations or mutes in the settings differ between this node and "
+                + peer.getKey()
+                + ", so only new ones take effect")
         .toList();
+  }
+
+  /** Asks whether all live nodes declare the same in their settings. Never fails. */
+  public Future<Boolean> doSettingsAgree() {
+    List<Future<Counts>> answers =
+        queries.peers().stream().map(peer -> ask(peer, ofGroups)).toList();
+    return Future.all(answers)
+        .map(_ ->
+            answers.stream().allMatch(it -> it.result().settings() == settingsHash.getAsInt()));
   }
 
   /** A count that always came too late would keep every alert from closing. */
@@ -257,7 +273,7 @@ public final class ExpectationCounts {
                 live,
                 failing,
                 all.stream().map(Expectation::text).toList().hashCode(),
-                table.settingsHash(),
+                settingsHash.getAsInt(),
                 covered));
   }
 

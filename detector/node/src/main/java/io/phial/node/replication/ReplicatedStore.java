@@ -349,6 +349,11 @@ public final class ReplicatedStore {
     return write(text, clock, clock);
   }
 
+  /** Throws {@link StorageQuota.FullException} unless there is room for all these facts. */
+  public synchronized void admitAll(List<Row.Text> facts) {
+    quota.admitAll(facts, fact -> present(fact.kind(), fact.subject()));
+  }
+
   /** Edits a fact, or declares it. An edit loses to a removal that this node has not seen. */
   public synchronized Row put(Row.Text text) {
     Row before = present(text.kind(), text.subject());

@@ -2,8 +2,15 @@ package io.phial.node.replication;
 
 import io.phial.common.UsageCounts;
 import io.phial.core.replication.Row;
+import io.phial.node.config.DeclaredSet;
+import io.phial.node.config.Durations;
 import io.phial.protocol.ClientIds;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,8 +46,13 @@ public final class StorageQuota {
   /** An expectation is also kept parsed, and counted each second. A group may get an alert. */
   private static final long EXPECTATION_BYTES = 2_000;
 
-  /** A probe needs buffers. A mute is compared with every alert, so there must be as few. */
+  /**
+   * A probe needs buffers while it calls, so it pays this much for one call a second. A mute is
+   * compared with every alert, so there must be as few.
+   */
   private static final long PROBE_BYTES = 64_000;
+
+  private static final Pattern INTERVAL = Pattern.compile("\"interval\":\"([0-9a-z.]+)\"");
 
   private static final long SESSION_BYTES = 8_000;
 
@@ -102,8 +114,12 @@ public final class StorageQuota {
 
   /** No value can look like one of these keys, because JSON escapes its quotes. */
   private static long flatBytes(String expectation) {
-    if (expectation.contains("\"url\":")) {
-      return PROBE_BYTES;
+    // The operator may list more probes than any tenant could have.
+    if (expectation.contains("\"url\":")
+        && !expectation.contains("\"set\":\"" + DeclaredSet.SETTINGS)) {
+      Matcher interval = INTERVAL.matcher(expectation);
+      long seconds = interval.find() ? Durations.parse(interval.group(1)).toSeconds() : 0;
+      return Math.max(2 * EXPECTATION_BYTES, PROBE_BYTES / Math.max(1, seconds));
     }
     return EXPECTATION_BYTES * (expectation.contains("\"min\":\"0\"") ? 1 : 2);
   }
@@ -129,6 +145,22 @@ public final class StorageQuota {
     if ((before == null || bytesOf(fact) > bytesOf(before.text()))
         && !(isUrgent(fact) ? allowsUrgent(tenant) : allows(tenant, MULTIPLE))) {
       throw new FullException(describe(tenant));
+    }
+  }
+
+  /** As {@link #admit}, for facts that are written together or not at all. */
+  synchronized void admitAll(List<Row.Text> facts, Function<Row.Text, @Nullable Row> present) {
+    Map<String, Long> added = new HashMap<>();
+    try {
+      for (Row.Text fact : facts) {
+        Row before = present.apply(fact);
+        admit(fact, before);
+        long bytes = Math.max(0, bytesOf(fact) - (before == null ? 0 : bytesOf(before.text())));
+        held.add(tenantOf(fact), bytes);
+        added.merge(tenantOf(fact), bytes, Long::sum);
+      }
+    } finally {
+      added.forEach((tenant, bytes) -> held.add(tenant, -bytes));
     }
   }
 

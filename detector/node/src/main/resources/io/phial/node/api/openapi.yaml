@@ -185,7 +185,7 @@ paths:
       tags: [clients]
       summary: Expect a client, a job, a probe, or a minimum of live members in a group
       description: >-
-        Replaces an earlier expectation with this id. `cron` or `interval` makes the client a job with
+        Replaces an earlier expectation with this id. `cron`, `on-calendar` or `interval` makes the client a job with
         a ping URL. A job keeps its URL unless you give `new-url`, and its schedule unless you give another.
         `url` makes it a probe, which also needs the `probe` right. A probe keeps its `url` unless you give
         another, and its other options unless you give any of them. It keeps its secrets while the scheme, host and port stay.
@@ -199,10 +199,15 @@ paths:
           in: query
           description: When the job runs, as the five fields of a crontab.
           schema: {type: string, examples: ['0 3 * * 1-5']}
+        - &expect-on-calendar
+          name: on-calendar
+          in: query
+          description: When the job runs, as `OnCalendar` of a systemd timer, instead of `cron`.
+          schema: {type: string, examples: ['Mon..Fri 03:00']}
         - &expect-tz
           name: tz
           in: query
-          description: The time zone of `cron`, such as Europe/Berlin. The default is UTC.
+          description: The time zone of `cron` or `on-calendar`, such as Europe/Berlin. The default is UTC.
           schema: {type: string}
         - &expect-interval
           name: interval
@@ -212,17 +217,17 @@ paths:
         - &expect-grace
           name: grace
           in: query
-          description: How late a run may be, up to 31d. Needs `cron` or `interval`.
+          description: How late a run may be, up to 31d. Needs a schedule.
           schema: {type: string}
         - &expect-max-run
           name: max-run
           in: query
-          description: The longest run time, up to 31d. Needs `cron` or `interval`.
+          description: The longest run time, up to 31d. Needs a schedule.
           schema: {type: string}
         - &expect-post-only
           name: post-only
           in: query
-          description: Only a POST counts as a ping, so the preview of a link in a chat does not. It stays until you give `false`. Needs `cron` or `interval`.
+          description: Only a POST counts as a ping, so the preview of a link in a chat does not. It stays until you give `false`. Needs a schedule.
           schema: {type: boolean}
         - &expect-url
           name: url
@@ -279,6 +284,16 @@ paths:
           in: query
           description: A link that its alerts repeat. It stays like `description`.
           schema: {type: string, examples: ['https://wiki.example/shop']}
+        - &expect-severity
+          name: severity
+          in: query
+          description: The highest severity of its alerts, which is critical, warning or info. It stays like `description`.
+          schema: {type: string, examples: [warning]}
+        - &expect-labels
+          name: labels
+          in: query
+          description: A label that its alerts carry to Alertmanager, as `NAME=VALUE`. Repeat it for each. They stay like `description`.
+          schema: {type: array, maxItems: 16, items: {type: string, examples: [team=shop]}}
         - name: managed-by
           in: query
           description: >-
@@ -355,7 +370,7 @@ paths:
       tags: [clients]
       summary: Change some options of an expectation, and keep the others
       description: >-
-        An empty value returns an option to its default. A job's `cron` and `interval` replace each other.
+        An empty value returns an option to its default. A job's `cron`, `on-calendar` and `interval` replace each other.
         A probe loses its secrets if its scheme, host or port changes, unless you send them again.
       parameters:
         - name: min
@@ -363,6 +378,7 @@ paths:
           description: The group's minimum.
           schema: {type: integer, minimum: 1, maximum: 100000000}
         - *expect-cron
+        - *expect-on-calendar
         - *expect-tz
         - *expect-interval
         - *expect-grace
@@ -379,6 +395,8 @@ paths:
         - *expect-first-call
         - *expect-description
         - *expect-runbook
+        - *expect-severity
+        - *expect-labels
         - *expect-new-url
       requestBody: *secrets
       responses:
@@ -416,6 +434,81 @@ paths:
           content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
         '503': {$ref: '#/components/responses/Unavailable'}
 
+  /v1/apply:
+    post:
+      operationId: apply
+      security: [{token: [expect]}, {certificate: [expect]}]
+      tags: [clients]
+      summary: Store the expectations and recurring mutes of a file
+      description: >-
+        It changes all or nothing. Each entry needs the `expect` right for its id, and a new or changed probe
+        also the `probe` right. It makes no ping URLs. Give a job a `secret`, or ask for one with `new-url`.
+      parameters: &applyParameters
+        - name: set
+          in: query
+          description: The set of the documents that name none. A set owns the entries that it has applied.
+          schema: &setName
+            type: string
+            pattern: '^[A-Za-z0-9._/-]{1,64}$'
+            examples: [shop]
+            x-must-be: 1 to 64 characters of A-Z a-z 0-9 . _ / -
+        - name: prune
+          in: query
+          description: Also forget the entries of these sets that the file no longer has.
+          schema: {type: boolean, default: false}
+        - name: replace
+          in: query
+          description: Take over entries of other sets or of another kind, and live services.
+          schema: {type: boolean, default: false}
+      requestBody: &declarations
+        required: true
+        description: Up to 8 MiB of YAML or JSON, with a Content-Length. `phial schema` prints its schema. A node reads no `secret-file`.
+        content: {application/yaml: {schema: {type: string, examples: ['expectations: [{id: shop/web, min: 2}]']}}}
+      responses: &applyResponses
+        '200':
+          description: The differences. `apply` has stored them.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/Changes'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409':
+          description: Some entries cannot be applied, as `errors` says, or a tenant has no room.
+          content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/diff:
+    post:
+      operationId: diff
+      security: [{token: [read]}, {certificate: [read]}]
+      tags: [clients]
+      summary: Show what applying a file would change
+      description: It changes nothing. A caller without the `expect` right for an id does not learn whether its secrets differ.
+      parameters: *applyParameters
+      requestBody: *declarations
+      responses: *applyResponses
+
+  /v1/export:
+    get:
+      operationId: export
+      security: [{token: [read]}, {certificate: [read]}]
+      tags: [clients]
+      summary: Download the expectations and recurring mutes as a file that can be applied
+      description: Secrets are masked, and applying a mask keeps the stored secret. What a controller manages is left out.
+      parameters:
+        - *prefix
+        - name: set
+          in: query
+          description: Only the entries of this set.
+          schema: *setName
+      responses:
+        '200':
+          description: One YAML document for each set, with the entries that the caller may read.
+          content: {application/yaml: {}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
   /v1/mutes:
     get:
       operationId: listMutes
@@ -442,6 +535,18 @@ paths:
         in: query
         description: The start of a planned mute, as Unix time in milliseconds, up to 366 days ahead. 0 means now.
         schema: {type: integer, format: int64, minimum: 0, x-must-be: 'a whole number, 0 or more'}
+      - name: cron
+        in: query
+        description: Makes the mute recur. When each window begins, as the five fields of a crontab.
+        schema: {type: string, examples: ['0 2 * * 0']}
+      - name: on-calendar
+        in: query
+        description: The same as `OnCalendar` of a systemd timer.
+        schema: {type: string, examples: ['Sun 02:00']}
+      - name: tz
+        in: query
+        description: The time zone of `cron` or `on-calendar`. The default is UTC.
+        schema: {type: string}
     put:
       operationId: mute
       security: [{token: [expect]}, {certificate: [expect]}]
@@ -465,7 +570,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '409':
-          description: There are too many mutes.
+          description: There are too many mutes, or a set or the settings declare this recurring one.
           content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
         '503': {$ref: '#/components/responses/Unavailable'}
     delete:
@@ -473,7 +578,9 @@ paths:
       security: [{token: [expect]}, {certificate: [expect]}]
       tags: [clients]
       summary: End a mute early
-      description: Without `from`, it ends the mutes of this prefix that have begun.
+      description: >-
+        Without `from`, it ends the single mutes of this prefix that have begun. To end a recurring mute for good,
+        give its `cron` or `on-calendar`, and its `tz`.
       responses:
         '200':
           description: No mute has exactly this prefix any more.
@@ -481,6 +588,9 @@ paths:
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
+        '409':
+          description: The settings declare this recurring mute.
+          content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/traces/{id}:

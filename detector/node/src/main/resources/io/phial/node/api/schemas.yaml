@@ -33,6 +33,16 @@ Problem:
       properties:
         kind: {type: string, enum: [expectation, client], description: What has that name.}
         id: {type: string, description: Its id.}
+    errors:
+      type: array
+      description: Only for a file that is refused. Up to 1,000 of its errors.
+      items:
+        type: object
+        required: [detail]
+        properties:
+          detail: {type: string, description: What is wrong.}
+          line: {type: integer, description: The line of an entry that is valid but cannot be applied.}
+          id: {type: string, description: That entry's id.}
     checks: {$ref: '#/Checks', description: Only from `/livez` and `/readyz`.}
     problems:
       type: array
@@ -417,7 +427,7 @@ Alert:
   description: One open alert. Unknown texts are empty.
   type: object
   required: [key, kind, subject, group, count, examples, members, warning, reason, details, zone, machine, openedAt, closesAt, mutedUntil,
-    mutedBy, episode, since, recoveredAt, downMs, outages, unknownMs, description, runbook]
+    mutedBy, episode, since, recoveredAt, downMs, outages, unknownMs, description, runbook, severity, labels]
   properties:
     key: {type: string, description: Stays the same while the alert is open.}
     kind:
@@ -429,7 +439,7 @@ Alert:
     count: {type: integer, description: 'The failed clients, the members that a group lacks, the problems, or the postponed verdicts.'}
     examples: {type: array, items: {type: string}, description: A few of the many failed clients.}
     members: {type: array, items: {$ref: '#/FailingMember'}, description: 'The three members of a group that failed last, or up to 20 clients that blind time has left overdue.'}
-    warning: {type: boolean, description: 'It can wait, because the groups concerned have their minimum. Also true for a certificate. It can change while the alert is open.'}
+    warning: {type: boolean, description: 'It can wait, because the groups concerned have their minimum. Also true for a certificate, and for a lower `severity`. It can change while the alert is open.'}
     reason: {type: string, description: What is wrong.}
     details: {type: string, description: "The client's last payload, such as the end of a job's log."}
     zone: {type: string, description: The client's zone.}
@@ -458,6 +468,8 @@ Alert:
     unknownMs: {type: [integer, 'null'], format: int64, description: How much of that time is unknown.}
     description: {type: string, description: That of its expectation.}
     runbook: {type: string, description: "That of its expectation. An alert about Phial has a path to append to a node's URL, such as `/runbook#clock`."}
+    severity: {type: string, enum: [critical, warning, info], description: As Alertmanager gets it.}
+    labels: {type: object, additionalProperties: {type: string}, description: Those of its expectation.}
 
 Expectations:
   description: What should exist.
@@ -484,6 +496,9 @@ Expectation:
     kind: {type: string, enum: [client, group, job, probe], description: What is expected.}
     description: {type: string, description: What its alerts repeat.}
     runbook: {type: string, description: The link that its alerts repeat.}
+    severity: {type: string, enum: [critical, warning, info], description: 'The highest severity of its alerts, if one was chosen.'}
+    labels: {type: object, additionalProperties: {type: string}, description: What its alerts carry to Alertmanager.}
+    set: {type: string, description: 'The set that has applied it, if any.'}
     certificateExpiresAt: {$ref: '#/Time', description: The end of the certificate that a probe saw last.}
     management:
       type: object
@@ -495,7 +510,7 @@ Expectation:
       additionalProperties: {type: string}
     schedule: &schedule
       type: object
-      description: Only for a job. The parameters `cron`, `tz`, `interval`, `grace`, `max-run` and `post-only` that apply.
+      description: Only for a job. The parameters `cron`, `on-calendar`, `tz`, `interval`, `grace`, `max-run` and `post-only` that apply.
       additionalProperties: {type: string}
     defaulted: &defaulted
       type: array
@@ -541,6 +556,32 @@ ForgetAllReply:
   properties:
     removed: {type: integer, description: 'How many expectations, jobs, mutes and sign-ins there were.'}
 
+Changes:
+  description: The difference between a file and what was stored.
+  type: object
+  required: [changes, unchanged]
+  properties:
+    changes: {type: array, items: {$ref: '#/Change'}, description: 'In the order of the file, with the removals last.'}
+    unchanged: {type: integer, description: How many entries were stored as the file declares them.}
+
+Change:
+  description: What happens to one entry.
+  type: object
+  required: [action, kind, id, options]
+  properties:
+    action: {type: string, enum: [add, change, remove], description: What happens.}
+    kind: {type: string, enum: [client, group, job, probe, mute], description: What the entry is.}
+    id: {type: string, description: Its id or prefix.}
+    options:
+      type: object
+      description: The options that differ, by name. Secrets are masked.
+      additionalProperties:
+        type: object
+        required: [from, to]
+        properties:
+          from: {type: string, description: 'The value before, or empty.'}
+          to: {type: string, description: 'The value after, or empty.'}
+
 Mutes:
   description: What nobody wants to hear about now.
   type: object
@@ -559,6 +600,10 @@ Mute:
     until: &mutedUntil {$ref: '#/Time', description: When the mute ends.}
     reason: &muteReason {type: string, description: 'Why, or empty.'}
     author: &mutedBy {type: string, description: Who set it.}
+    recurring: &recurring
+      type: object
+      description: Only for a recurring mute, whose present or next window this is. Its `cron` or `on-calendar`, `tz`, `for`, `reason` and `set`.
+      additionalProperties: {type: string}
 
 MuteReply:
   description: Confirms a mute.
@@ -570,6 +615,7 @@ MuteReply:
     until: *mutedUntil
     reason: *muteReason
     author: *mutedBy
+    recurring: *recurring
     replaced: {$ref: '#/Mute', description: 'The earlier mute with this prefix and start, if the caller may read it.'}
 
 Revocations:

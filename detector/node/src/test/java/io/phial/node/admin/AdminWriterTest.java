@@ -7,7 +7,6 @@ import io.phial.node.admin.AdminWriter.Author;
 import io.phial.node.config.Expectation;
 import io.phial.node.replication.ReplicatedStoresFixture;
 import io.vertx.core.Future;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class AdminWriterTest {
@@ -25,7 +24,7 @@ class AdminWriterTest {
   void shouldNotBeginAChangeWhoseCallerHasBeenToldToTryAgain() {
     ReplicatedStoresFixture stores = new ReplicatedStoresFixture();
     ReplicatedStoresFixture.Node node = stores.node("n1");
-    Expectations table = new Expectations(node.replicatedStore, List.of(), 1);
+    Expectations table = new Expectations(node.replicatedStore, 1);
     node.start();
 
     Future<?> change =

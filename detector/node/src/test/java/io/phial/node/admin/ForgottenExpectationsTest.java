@@ -15,7 +15,7 @@ class ForgottenExpectationsTest {
 
   private final ReplicatedStoresFixture stores = new ReplicatedStoresFixture();
   private final ReplicatedStoresFixture.Node node = stores.node("n1");
-  private final Expectations table = new Expectations(node.replicatedStore, List.of(), 1);
+  private final Expectations table = new Expectations(node.replicatedStore, 1);
 
   @Test
   void shouldTellARemovedExpectationFromAMissingOne() {

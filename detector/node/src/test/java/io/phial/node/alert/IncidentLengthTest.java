@@ -137,7 +137,7 @@ class IncidentLengthTest {
             new AvailabilityQuery(
                     new Rows(),
                     new UptimeRecorder(store, "n1", List::of),
-                    new Expectations(store, List.of(), 1),
+                    new Expectations(store, 1),
                     id -> false,
                     new AtOnce())
                 ::incident);

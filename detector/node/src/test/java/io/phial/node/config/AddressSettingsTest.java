@@ -18,9 +18,9 @@ class AddressSettingsTest {
         .extracting(url -> url.uri().toString())
         .containsExactly("http://a_b:90/x?to=c,d", "https://[::1]/y");
     assertThat(
-            Settings.PROBE_TARGETS
-                .kind()
-                .parse("a http://a_1/?x=1,2 status=204,b http://b/3,4,c tcp://c_1:5"))
+            Entries.of(
+                "PHIAL_PROBE_TARGETS",
+                "a http://a_1/?x=1,2 status=204,b http://b/3,4,c tcp://c_1:5"))
         .extracting(one -> one.probe().url().host() + one.probe().url().target())
         .containsExactly("a_1/?x=1,2", "b/3,4", "c_1/");
   }

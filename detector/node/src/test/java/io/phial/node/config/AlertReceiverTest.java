@@ -64,7 +64,7 @@ class AlertReceiverTest {
         .containsExactly("ops", "alertmanager");
     Files.writeString(file, "http://a/s3cret format=mail");
     assertThatThrownBy(() -> load("alerts.receivers-file", file.toString()))
-        .hasMessageContaining("alerts.receivers-file must be")
+        .hasMessageContaining(file + ":1: entry 1: format must be")
         .hasMessageNotContaining("s3cret");
   }
 
@@ -89,7 +89,7 @@ class AlertReceiverTest {
   void shouldRefuseAMistakeWithoutQuotingIt(String text) {
     for (String setting : List.of("alerts.receivers", "alerts.watchdog-url")) {
       assertThatThrownBy(() -> load(setting, text))
-          .hasMessageContaining(setting + " must be")
+          .hasMessageContaining(setting)
           .hasMessageNotContaining("s3cret");
     }
   }

@@ -41,8 +41,8 @@ class ChosenOptionsTest {
   @Test
   void shouldKeepOnlyAChosenTimeoutWhenTheIntervalGrows() {
     Map<String, String> slower = Map.of("interval", "1m");
-    Expectation usual = Expectation.parseProbe("www https://h/ interval=2s");
-    Expectation chosen = Expectation.parseProbe("www https://h/ interval=2s timeout=2s");
+    Expectation usual = Entries.probe("www https://h/ interval=2s");
+    Expectation chosen = Entries.probe("www https://h/ interval=2s timeout=2s");
 
     assertThat(usual.editedBy(slower)).doesNotContainKey("timeout");
     assertThat(Expectation.ofStored("www", chosen.storedOptions()).editedBy(slower))

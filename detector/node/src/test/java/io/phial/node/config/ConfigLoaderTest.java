@@ -91,7 +91,7 @@ class ConfigLoaderTest {
     assertThat(fileProblems("gossip.keys: '7:" + KEY + "='"))
         .singleElement()
         .asString()
-        .startsWith("gossip.keys must be 1 to 16 of id:base64")
+        .contains("phial.yaml:1: gossip.keys must be 1 to 16 of id:base64")
         .doesNotContain("AAEC");
     ConfigLoader.Loaded loaded =
         ConfigLoader.load(null, Map.of("PHIAL_GOSSIP_KEYS", "7:" + KEY), Map.of());
@@ -198,7 +198,7 @@ class ConfigLoaderTest {
           cluster.view|redis|cluster.view must be auto, hazelcast or embedded, was redis
           log.level|loud|log.level must be error, warn, info, debug or trace, was loud
           log.format|xml|log.format must be text or json, was xml
-          events.print|yes|events.print must be true or false, was yes
+          events.print|ja|events.print must be true or false, was ja
           clients.dead-phi|NaN|clients.dead-phi must be 1 to 1000, was NaN
           clients.dead-phi|Infinity|clients.dead-phi must be 1 to 1000, was Infinity
           clients.suspect-phi|0.5|clients.suspect-phi must be 1 to 16, was 0.5
@@ -223,7 +223,9 @@ class ConfigLoaderTest {
   }
 
   static Stream<String> names() {
-    return Settings.all().stream().filter(option -> !option.isSecret()).map(Setting::name);
+    return Settings.all().stream()
+        .filter(option -> !option.isSecret() && option.kind().entries() == null)
+        .map(Setting::name);
   }
 
   @ParameterizedTest
@@ -282,7 +284,9 @@ class ConfigLoaderTest {
   @Test
   void shouldRefuseKeysFromTwoPlaces() throws Exception {
     assertThat(fileProblems("gossip: {keys: '7:" + KEY + "', keys-file: ./x}"))
-        .containsExactly("gossip.keys-file must be empty when gossip.keys is given, was ./x");
+        .singleElement()
+        .asString()
+        .endsWith(":1: gossip.keys-file must be empty when gossip.keys is given, was ./x");
   }
 
   @Test
@@ -384,8 +388,7 @@ class ConfigLoaderTest {
     assertThat(fileProblems("node:\n  id: a\ngosip:\n  port: 1\n"))
         .singleElement()
         .asString()
-        .startsWith("unknown option gosip")
-        .endsWith("(line 4); did you mean gossip.port?");
+        .endsWith("phial.yaml:4: unknown option gosip.port; did you mean gossip.port?");
     assertThat(problems(Map.of("clients.dead-fi", "9")))
         .containsExactly("unknown option clients.dead-fi; did you mean clients.dead-phi?");
   }
@@ -395,21 +398,20 @@ class ConfigLoaderTest {
     assertThat(fileProblems("gossip:\n  port: 1001\ngossip.port: 1002\n"))
         .singleElement()
         .asString()
-        .startsWith("gossip.port must be given once in ")
-        .endsWith("(line 3)");
+        .endsWith("phial.yaml:3: gossip.port must be given once, but is also in line 2");
   }
 
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       value = {
-        "[1, 2]|must be a YAML mapping",
-        "a: [|must be YAML",
-        "a: !!java.net.URL [x]|must be YAML",
-        "gossip: {port: {x: 1}}|gossip.port must be a value",
-        "gossip: 5|unknown option gossip",
-        "? [a]: b|must have words as keys",
-        "a: x\u0001b|must be YAML"
+        "[1, 2]|must be a map, was a list",
+        "a: [|this is not YAML",
+        "a: !!java.net.URL [x]|this is not YAML",
+        "gossip: {port: {x: 1}}|gossip.port must be 1 to 65535, was a map",
+        "gossip: 5|gossip must be a map of settings",
+        "? [a]: b|a key must be a word",
+        "a: x\u0001b|this is not YAML"
       })
   void shouldRefuseFilesOfAnotherForm(String yaml, String message) throws Exception {
     assertThat(fileProblems(yaml.replace("\\n", "\n"))).first().asString().contains(message);
@@ -428,11 +430,11 @@ class ConfigLoaderTest {
     ConfigException refused =
         catchThrowableOfType(
             ConfigException.class, () -> ConfigLoader.load(missing, Map.of(), Map.of()));
-    assertThat(refused).hasMessageContaining("missing.yaml must be a readable UTF-8 file");
-    assertThat(fileProblems("#".repeat(YamlFile.BYTES_MAX + 1)))
+    assertThat(refused).hasMessageContaining("missing.yaml must be a file that exists");
+    assertThat(fileProblems("#".repeat(YamlReader.BYTES_MAX + 1)))
         .singleElement()
         .asString()
-        .contains("must be at most 1048576 bytes");
+        .contains("must be at most 8 MiB");
   }
 
   @Test

@@ -22,8 +22,9 @@ class ConfigTextFuzzTest {
     Fuzz.check(
         harmful,
         bytes -> {
-          ProbeTarget target = Expectation.parseProbe(new String(bytes, UTF_8)).probe();
-          DurationText.exact(target.interval());
+          for (var one : Settings.PROBE_TARGETS.kind().parse(new String(bytes, UTF_8))) {
+            DurationText.exact(one.expectation().probe().interval());
+          }
         },
         IllegalArgumentException.class);
     Fuzz.check(

@@ -16,10 +16,9 @@ class ProbeTargetTest {
   @Test
   void shouldReadEachKind() {
     var all =
-        Settings.PROBE_TARGETS
-            .kind()
-            .parse(
-                "www https://h/?key=1 interval=2s status=204 text='Hello, you' runbook=https://wiki/www, db tcp://h:1, app grpc://h:2/my.Service");
+        Entries.of(
+            "PHIAL_PROBE_TARGETS",
+            "www https://h/?key=1 interval=2s status=204 text='Hello, you' runbook=https://wiki/www, db tcp://h:1, app grpc://h:2/my.Service");
 
     assertThat(all)
         .extracting(one -> one.probe().kind())
@@ -36,18 +35,18 @@ class ProbeTargetTest {
 
   @Test
   void shouldKeepWhatAChangeDoesNotMention() {
-    Expectation before = Expectation.parseProbe("www https://h/?key=1 text=a description=shop");
+    Expectation before = Entries.probe("www https://h/?key=1 text=a description=shop");
 
     assertThat(Expectation.of("www", before.keptIn(Map.of("min", "0")))).isEqualTo(before);
     assertThat(Expectation.of("www", before.keptIn(Map.of("interval", "1m", "description", ""))))
-        .isEqualTo(Expectation.parseProbe("www https://h/?key=1 interval=1m"));
+        .isEqualTo(Entries.probe("www https://h/?key=1 interval=1m"));
   }
 
   @Test
   void shouldTakeAny2xxUnlessAStatusIsGiven() {
     // As 0.2.0 stored it, also if the user had given 200.
     var stored = Map.of("url", "https://h/", "interval", "5s", "min", "0");
-    Expectation strict = Expectation.parseProbe("www https://h/ status=200");
+    Expectation strict = Entries.probe("www https://h/ status=200");
 
     assertThat(Expectation.of("www", stored).probe().accepts(204)).isTrue();
     assertThat(Expectation.of("www", strict.options()).probe().accepts(204)).isFalse();
@@ -56,7 +55,7 @@ class ProbeTargetTest {
   @Test
   void shouldKeepTheSecretsOnlyWhileTheOriginStays(@TempDir Path dir) throws Exception {
     Path file = Files.writeString(dir.resolve("secrets"), "user=ada:hush\r\n\nX-Key: hush\n");
-    Expectation before = Expectation.parseProbe("www https://h/ secret-file=" + file);
+    Expectation before = Entries.probe("www https://h/ secret-file=" + file);
 
     assertThat(Expectation.of("www", before.options())).isEqualTo(before);
     assertThat(before + before.describe() + before.probe().secrets())
@@ -98,19 +97,18 @@ class ProbeTargetTest {
         "web http://h runbook=http://a|b>"
       })
   void shouldRefuse(String text) {
-    assertThatIllegalArgumentException().isThrownBy(() -> Expectation.parseProbe(text));
+    assertThatIllegalArgumentException().isThrownBy(() -> Entries.probe(text));
   }
 
   @Test
   void shouldBeASettingWithEachIdOnce() throws Exception {
     String two = "a tcp://h:1, b tcp://h:1";
-    List<Expectation> found =
-        ConfigLoader.load(null, Map.of(), Map.of("probe.targets", two)).config().expectations();
+    List<Expectation> found = Entries.of("PHIAL_PROBE_TARGETS", two);
     assertThat(found).extracting(Expectation::id).containsExactly("a", "b");
     String twice = "a tcp://h:1, a tcp://h:2";
     org.assertj.core.api.Assertions.assertThatThrownBy(
             () -> ConfigLoader.load(null, Map.of(), Map.of("probe.targets", twice)))
         .isInstanceOf(ConfigException.class)
-        .hasMessageContaining("probe.targets must be");
+        .hasMessageContaining("probe.targets: a: it must be given once");
   }
 }

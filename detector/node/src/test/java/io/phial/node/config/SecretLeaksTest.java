@@ -45,6 +45,10 @@ class SecretLeaksTest {
   /** In all texts, {@code %M} stands for the marker. */
   private static final String URL = "http://%M:%M@127.0.0.1:%PORT/%M?key=%M";
 
+  /** Their entries mask their own secrets, and are otherwise public. */
+  private static final List<Setting<?>> LISTS =
+      List.of(Settings.EXPECTATIONS, Settings.MUTES, Settings.EXPECT_IDS, Settings.PROBE_TARGETS);
+
   private static final Map<String, String> EXAMPLES =
       Map.of(
           "gossip.keys",
@@ -75,7 +79,9 @@ class SecretLeaksTest {
   }
 
   static Stream<Setting<?>> secrets() {
-    return Settings.all().stream().filter(setting -> setting.kind().holdsSecrets());
+    return Settings.all().stream()
+        .filter(setting -> setting.kind().holdsSecrets())
+        .filter(setting -> !LISTS.contains(setting));
   }
 
   private static String marked(String text, int port) {
@@ -134,7 +140,7 @@ class SecretLeaksTest {
   @ValueSource(
       strings = {
         "config|--probe-targets|a http://a/?key=%M|use PHIAL_PROBE_TARGETS",
-        "config|--probe-targets|a http://u:%M@a/|probe.targets must be",
+        "config|--probe-targets|a http://u:%M@a/|probe.targets: a: url must",
         "config|--auth-jwks|https://a/keys?key=%M|use PHIAL_AUTH_JWKS",
         "config|--auth-jwks|https://u:%M@a/keys|auth.jwks must be",
         "config|--auth-issuers|https://a=https://b/keys?key=%M|auth.issuers",
@@ -164,12 +170,16 @@ class SecretLeaksTest {
         .contains("alertmanager http://am:9093");
   }
 
-  /** Where a secret is a valid value, nothing can tell that it is a secret. */
+  /** In another setting, only its form can tell that a text is a secret. */
   @ParameterizedTest
   @MethodSource("secrets")
   void shouldQuoteNoSecretThatIsDamagedOrInTheWrongSetting(Setting<?> secret) {
-    for (String value : List.of(example(secret), example(secret) + " ^\0", PEM, TOKEN)) {
-      for (Setting<?> setting : Settings.all()) {
+    String key = "1:" + HEX + "AAAAAAA=";
+    String url = marked(URL + " header=X-Key:%M", 1);
+    for (String value :
+        List.of(example(secret), example(secret) + " ^\0", PEM, TOKEN, HEX, key, url)) {
+      for (Setting<?> setting :
+          value.startsWith(example(secret)) ? List.of(secret) : Settings.all()) {
         try {
           ConfigLoader.load(null, Map.of(setting.environmentName(), value), Map.of());
         } catch (ConfigException e) {
@@ -186,7 +196,8 @@ class SecretLeaksTest {
   @ParameterizedTest
   @ValueSource(strings = {"hush!", "/hush+Q==", "//hush/Q"})
   void shouldQuoteNoPasswordThatIsShortOrLooksLikeAPath(String password) {
-    for (Setting<?> setting : Settings.all()) {
+    for (Setting<?> setting :
+        Stream.concat(secrets(), Stream.of(Settings.BROKER_PASSWORD_FILE)).toList()) {
       try {
         var environment =
             new HashMap<>(

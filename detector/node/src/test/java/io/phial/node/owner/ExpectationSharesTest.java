@@ -25,7 +25,7 @@ class ExpectationSharesTest {
 
   private final ReplicatedStoresFixture stores = new ReplicatedStoresFixture();
   private final ReplicatedStoresFixture.Node node = stores.node("n1");
-  private final Expectations table = new Expectations(node.replicatedStore, List.of(), 1);
+  private final Expectations table = new Expectations(node.replicatedStore, 1);
 
   @BeforeEach
   void start() {

@@ -3,8 +3,7 @@ package io.phial.node.probe;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.phial.node.config.ConfigException;
-import io.phial.node.config.ConfigLoader;
+import io.phial.node.config.Entries;
 import io.phial.node.config.Expectation;
 import io.phial.node.ingress.Await;
 import io.phial.node.outbound.ProbeAllowList;
@@ -24,7 +23,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -89,14 +87,7 @@ class PortProbesTest {
   }
 
   private static Expectation parse(String line) {
-    try {
-      return ConfigLoader.load(null, Map.of("PHIAL_PROBE_TARGETS", line), Map.of())
-          .config()
-          .expectations()
-          .get(0);
-    } catch (ConfigException e) {
-      throw new IllegalArgumentException(e);
-    }
+    return Entries.probe(line);
   }
 
   private ProbeResult call(Expectation target) throws Exception {
