@@ -1,7 +1,7 @@
 import { change, refusalOf } from "./api.js";
 import { ask } from "./dialog.js";
 import { h, reveal } from "./dom.js";
-import { forget } from "./expectation.js";
+import { forget, setWarning } from "./expectation.js";
 import { authorName, incidentLength, moment, plainReason, withQuery } from "./format.js";
 import { NAME } from "./forms.js";
 import { hasPrefix } from "./rights.js";
@@ -34,7 +34,7 @@ export class AlertCard {
     const ownMutes = mutes.filter((mute) => hasPrefix(mute.id, id) || hasPrefix(id, mute.id));
     const items = [
       ...own.toSorted((a, b) => rank(a) - rank(b)).map((one) => this.#alert(one)),
-      ...ownMutes.map((mute) => this.#mute(mute)),
+      ...ownMutes.map((mute) => (mute.recurring ? this.#recurringMute(mute) : this.#mute(mute))),
     ];
     if (id && !items.length && this.#prefix === null && !this.#outcome) return null;
     const none = page.rights.mayReadAll ? "No alert is open" : "No alert that you may read is open";
@@ -99,6 +99,25 @@ export class AlertCard {
     );
   }
 
+  #recurringMute({ id, from, until, reason, author, recurring }) {
+    const { cron, "on-calendar": calendar, tz, set } = recurring;
+    const rule = `for ${recurring.for} at ${cron ?? calendar} (${tz})`;
+    const next = from > this.page.connection.summary.at ? `next from ${moment(from)}` : `now until ${moment(until)}`;
+    const end = async () => {
+      const details = [`It mutes ${rule}. No further window will follow.`, setWarning(recurring)];
+      if (!(await ask(`End the recurring mute of ${id}?`, details, "End it"))) return null;
+      await change("DELETE", mutePath(id, cron ? { cron, tz } : { "on-calendar": calendar, tz }));
+      return `Ended the recurring mute of ${id}.`;
+    };
+    return h(
+      "li",
+      { key: `mute ${id} ${cron ?? calendar} ${tz}`, "data-mute": id },
+      h("p", h("b", "Recurring mute"), h("span.id", id), h("small.muted.reason", `by ${authorName(author)}, ${rule}, ${next}`)),
+      set !== "(settings)" && this.page.rights.mayExpect(id) && button("End…", true, () => this.#run(end)),
+      reason && h("div.reason", reason),
+    );
+  }
+
   #mute({ id, from, until, reason, author }) {
     const isPlanned = from > this.page.connection.summary.at;
     const when = `${isPlanned ? `from ${moment(from)} ` : ""}until ${moment(until)}`;
@@ -149,7 +168,8 @@ export class AlertCard {
   }
 
   async #addMute(prefix, query) {
-    const before = this.page.connection.summary.mutes.find(({ id, from }) => id === prefix && from === query.from);
+    const { mutes } = this.page.connection.summary;
+    const before = mutes.find(({ id, from, recurring }) => !recurring && id === prefix && from === query.from);
     if (before) {
       const details = [`It was set by ${authorName(before.author)}, and lasts until ${moment(before.until)}.`];
       if (!(await ask(`Replace the mute of ${prefix}?`, details, "Replace it"))) return null;

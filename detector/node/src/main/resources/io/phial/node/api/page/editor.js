@@ -3,7 +3,7 @@ import { change, Poller, refusalOf } from "./api.js";
 import { jobLine } from "./crontab.js";
 import { ask } from "./dialog.js";
 import { h, reveal } from "./dom.js";
-import { describe, editLink, forget, linkTo, lookUp, pathOf } from "./expectation.js";
+import { describe, editLink, forget, linkTo, lookUp, pathOf, setWarning } from "./expectation.js";
 import { withQuery } from "./format.js";
 import { changesOf, fieldsOf, FORMS } from "./forms.js";
 import { card, empty, intro, warning } from "./widgets.js";
@@ -88,6 +88,7 @@ export class Editor {
       "form.card.stack.form",
       { onsubmit },
       intro(`${before ? "Change the" : "Add a"} ${noun}`, about),
+      before && warning(setWarning(before)),
       h("div.stack", fieldsOf(kind, before, this.name)),
       this.#failure && failureText(this.#failure),
       h(
@@ -223,8 +224,7 @@ const breakable = (text) => text.split(/(?<=\/)/).flatMap((part) => [part, h("wb
 /** @param {Saved} saved */
 function pingUrl(saved) {
   const url = saved.pingUrl ?? new URL(`.${saved.pingPath}`, location.href).href;
-  // A systemd timer has no line in a crontab.
-  const cron = saved.schedule?.cron?.startsWith("OnCalendar=") ? undefined : saved.schedule?.cron;
+  const cron = saved.schedule?.cron;
   return [
     intro(["The ping URL of ", h("span.id", saved.id)], "It is a secret, and is shown only now."),
     h("pre.command", { "data-ping-url": "" }, ...breakable(url)),

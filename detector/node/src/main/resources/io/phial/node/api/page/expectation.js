@@ -13,6 +13,7 @@ import { clientLink, groupLink } from "./widgets.js";
  * @property {"client" | "group" | "job" | "probe"} kind
  * @property {number} min
  * @property {string} [source]
+ * @property {string} [set]
  * @property {Record<string, string>} [schedule]
  * @property {Record<string, string>} [probe]
  * @property {Record<string, string>} [management]
@@ -43,9 +44,10 @@ export const scopeOf = ({ id, min }) => (min ? groupPrefix(id) : id);
  */
 export function describe({ min, schedule, probe }) {
   if (probe) return `Calls ${probe.url} every ${probe.interval}`;
+  const times = schedule?.cron ?? schedule?.["on-calendar"];
   // A zone at the end of a timer's line wins over tz.
-  if (/^OnCalendar=.*[^; ] +[A-Za-z][^; ]*$/.test(schedule?.cron ?? "")) return `Runs at ${schedule?.cron}`;
-  if (schedule?.cron) return `Runs at ${schedule.cron} (${schedule.tz})`;
+  if (/[^; ] +[A-Za-z][^; ]*$/.test(schedule?.["on-calendar"] ?? "")) return `Runs at ${times}`;
+  if (times) return `Runs at ${times} (${schedule?.tz})`;
   if (schedule) return schedule.interval ? `Runs every ${schedule.interval}` : "Runs once";
   return min ? `Needs ${count(min, "live client")}` : "Must send heartbeats";
 }
@@ -85,6 +87,10 @@ export function editLink(page, expectation) {
   return h("a.button", { href: withQuery("#/setup", { edit: expectation.id }) }, "Change");
 }
 
+/** @param {{ set?: string }} entry */
+export const setWarning = ({ set }) =>
+  set && `The set ${set} declares this. Change its file too, or the next phial apply undoes your change.`;
+
 /** @param {Expectation} expectation */
 function lossOf({ id, kind, min, probe }) {
   return {
@@ -105,6 +111,7 @@ export async function forget({ connection, past }, id) {
   const { expectation, partial } = await lookUp(connection, id);
   const consequences = [
     expectation ? lossOf(expectation) : partial && "If it is expected, Phial deletes that expectation.",
+    expectation && setWarning(expectation),
     expectation?.min
       ? "Its alert closes, and the history stays."
       : "If it is dead, it counts as having left, and its alert closes. The history stays. If it reports again, Phial watches it again.",

@@ -73,9 +73,10 @@ function localZone() {
   return Intl.DateTimeFormat().resolvedOptions().timeZone;
 }
 
-/** What was chosen for an expectation. A job's interval shares the field of its crontab line. */
+/** What was chosen for an expectation. A job's interval or calendar shares the field of its crontab line. */
 function valuesOf({ schedule, defaulted = [], probe, min, description, runbook }) {
-  const cron = schedule?.cron ?? schedule?.interval;
+  const calendar = schedule?.["on-calendar"];
+  const cron = calendar ? `OnCalendar=${calendar}` : (schedule?.cron ?? schedule?.interval);
   const values = { ...schedule, ...probe, cron, min, description, runbook };
   for (const name of defaulted) delete values[name];
   return values;
@@ -95,7 +96,7 @@ export function changesOf(form, before) {
     if (options.cron) options.interval = options.cron;
     delete options.cron;
     delete options.tz;
-  } else if (options.cron && !before?.schedule.cron) {
+  } else if (options.cron && !before?.schedule.tz) {
     // An interval has no zone, so the one that the form proposes is new as well.
     options.tz = form.elements.tz.value.trim();
   }
