@@ -78,14 +78,19 @@ auth:
     # Nodes fetch this with their own service-account token, so it must be the API server.
     jwksUrl: https://kubernetes.default.svc/openid/v1/jwks
 
-# What must exist outside annotated workloads: see docs/guides/expectations.md. A change restarts no node, unless it names
-# another Secret than <fullname>-pings. A job can also have tz, grace and maxRun, or interval instead of cron.
+# What must exist outside annotated workloads. The entries are those of docs/reference/entries.md.
+# pingSecret mounts a Secret as the entry's secret-file. A change restarts no node, unless it names another Secret than <fullname>-pings.
 #   - {id: office/printers, min: 2}
-#   - {id: office/backup, cron: "0 3 * * *", pingSecret: {name: phial-pings, key: backup}}
+#   - {id: office/backup, cron: "0 3 * * *", max-run: 2h, pingSecret: {name: phial-pings, key: backup}}
+#   - {id: shop/www, url: "https://shop.example.com/", severity: warning, labels: {team: shop}}
 expectations: []
 
+# Maintenance windows that repeat.
+#   - {id: office/, cron: "0 2 * * 0", tz: Europe/Berlin, for: 2h}
+mutes: []
+
 alerts:
-  # Who hears of alerts, such as "pager http://alertmanager.monitoring.svc:9093": see docs/guides/alerting.md.
+  # Who hears of alerts, such as {name: pager, url: "http://alertmanager.monitoring.svc:9093"}: see docs/guides/alerting.md.
   # To keep a secret URL out of your values, use secrets.alerts instead.
   receivers: []
 
@@ -109,7 +114,7 @@ secrets:
     existingSecret: ""
     key: keys
     value: ""            # jwks.json from `phial keygen --tokens`, or a PEM public key or certificate
-  # Instead of alerts.receivers: a file with one receiver per line.
+  # Instead of alerts.receivers: a file with the same list.
   alerts:
     existingSecret: ""   # none when empty
     key: receivers

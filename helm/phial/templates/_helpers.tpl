@@ -74,7 +74,7 @@ yes
 {{- define "phial.restartHash" -}}
 {{- $secret := include (print .Template.BasePath "/config.yaml") . | fromYaml -}}
 {{- $settings := get $secret.stringData "phial.yaml" | fromYaml -}}
-{{ omit $settings "expect.ids" "probe.targets" "alerts.receivers" "alerts.watchdog-url" | toJson | sha256sum }}
+{{ omit $settings "expectations" "mutes" "expect.ids" "probe.targets" "alerts.receivers" "alerts.watchdog-url" | toJson | sha256sum }}
 {{- end -}}
 
 {{/* Not empty when the API is meant to be reached from outside the Kubernetes cluster. */}}

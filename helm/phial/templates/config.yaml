@@ -30,21 +30,21 @@
 {{- $_ := set $own "auth.kubernetes-jwks" .Values.auth.kubernetes.jwksUrl -}}
 {{- end -}}
 {{- end -}}
+{{- $expected := list -}}
 {{- range .Values.expectations -}}
-{{- $options := omit . "id" "pingSecret" -}}
+{{- $entry := omit . "maxRun" "pingSecret" -}}
+{{- with .maxRun }}{{ $_ := set $entry "max-run" . }}{{ end -}}
 {{- with .pingSecret -}}
 {{- $directory := eq .name (print (include "phial.fullname" $) "-pings") | ternary "own-pings" (print "pings/" .name) -}}
-{{- $_ := set $options "secretFile" (printf "/etc/phial/%s/%s" $directory .key) -}}
+{{- $_ := set $entry "secret-file" (printf "/etc/phial/%s/%s" $directory .key) -}}
 {{- end -}}
-{{- if and (omit $options "min") (or .min (not (or .cron .interval))) -}}
-{{- fail (printf "expectations: the job %s needs cron or interval, and cannot have min" .id) -}}
+{{- $times := pick $entry "cron" "on-calendar" "interval" -}}
+{{- if and (not .url) (or $times (pick $entry "tz" "grace" "max-run" "post-only" "secret-file" "secret")) (or .min (not $times)) -}}
+{{- fail (printf "expectations: the job %s needs cron, on-calendar or interval, and cannot have min" .id) -}}
 {{- end -}}
-{{- $line := .id -}}
-{{- range $name, $value := $options -}}
-{{- $line = printf (eq $name "cron" | ternary "%s %s='%v'" "%s %s=%v") $line (kebabcase $name) $value -}}
+{{- $expected = append $expected $entry -}}
 {{- end -}}
-{{- $_ := set $own "expect.ids" (append (dig "expect.ids" (list) $own) $line) -}}
-{{- end -}}
+{{- with .Values.mutes }}{{ $_ := set $own "mutes" . }}{{ end -}}
 {{- with .Values.alerts.receivers -}}
 {{- if $.Values.secrets.alerts.existingSecret }}{{ fail "set alerts.receivers or secrets.alerts.existingSecret, not both" }}{{ end -}}
 {{- $_ := set $own "alerts.receivers" . -}}
@@ -62,15 +62,11 @@
 {{- if not .Values.auth.open -}}
 {{- $_ := set $own "auth.kubernetes-controller" (printf "%s/%s-controller" .Release.Namespace (include "phial.fullname" .)) -}}
 {{- end -}}
-{{- $controller := "_kubernetes/controller description='Without it Phial misses failed Jobs and stuck rollouts'" -}}
-{{- if hasKey $given "expect.ids" -}}
-{{- $_ := set $given "expect.ids" (printf "%v,%s" (get $given "expect.ids") $controller) -}}
-{{- else -}}
-{{- $_ := set $own "expect.ids" (append (dig "expect.ids" (list) $own) $controller) -}}
+{{- $expected = append $expected (dict "id" "_kubernetes/controller" "description" "Without it Phial misses failed Jobs and stuck rollouts") -}}
 {{- end -}}
-{{- end -}}
+{{- with $expected }}{{ $_ := set $own "expectations" . }}{{ end -}}
 {{- $elsewhere := list "node.id" "node.bind" "node.advertise" "gossip.keys" "gossip.keys-file" "clients.secret" "clients.secret-file" "mqtt.broker.password" "mqtt.broker.password-file" -}}
-{{- $elsewhere = concat $elsewhere (list "webhooks.secret" "webhooks.secret-file" "alerts.receivers-file" "auth.open" "auth.jwks" "auth.kubernetes-jwks") -}}
+{{- $elsewhere = concat $elsewhere (list "expectations" "mutes" "webhooks.secret" "webhooks.secret-file" "alerts.receivers-file" "auth.open" "auth.jwks" "auth.kubernetes-jwks") -}}
 {{- range $key, $_ := .Values.node.config -}}
 {{- if or (has $key $elsewhere) (hasKey $own $key) (hasSuffix ".port" $key) (hasSuffix "-port" $key) (hasPrefix "machines." $key) -}}
 {{- fail (printf "node.config: %s is managed by the chart; use the corresponding chart value" $key) -}}

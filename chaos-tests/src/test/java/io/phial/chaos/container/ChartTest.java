@@ -5,6 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.phial.node.config.AlertReceiver;
+import io.phial.node.config.ConfigLoader;
+import io.phial.node.config.JsonSchemas;
+import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Setting;
 import io.phial.node.config.Settings;
 import java.io.IOException;
@@ -99,7 +104,7 @@ class ChartTest {
         "replicas: many | replicas",
         "networkPolicy: {enabled: 'yes'} | networkPolicy",
         "expectations: [{id: a, mni: 2}] | 'mni'",
-        "expectations: [{id: a, grace: 1h}] | the job a needs cron or interval",
+        "expectations: [{id: a, grace: 1h}] | the job a needs cron, on-calendar or interval",
         "{alerts: {receivers: [a]}, secrets: {alerts: {existingSecret: b}}} | not both",
         "node: {config: {webhooks.secret: abc}} | webhooks.secret is managed by the chart",
         "node: {config: {auth.open: true}} | auth.open is managed by the chart",
@@ -274,11 +279,39 @@ class ChartTest {
   }
 
   @Test
-  void shouldPassExpectationsAndReceiversToTheNodes() throws IOException {
-    assertThat(charts.nodes(charts.read("ci/expectations-values.yaml")))
-        .contains("- shop/web min=2", "cron='0 3,15 * * 1-5' grace=30m max-run=2h", "- pager http");
+  void shouldKnowTheOptionsOfEntriesThatTheNodeKnows() throws IOException {
+    JsonNode chart = Manifests.parse(charts.read("values.schema.json"));
+    JsonNode node = new ObjectMapper().valueToTree(JsonSchemas.ofSettings());
+    for (String list : List.of("expectations", "mutes", "alerts/properties/receivers")) {
+      String options = "/properties/" + list + "/items/properties";
+      assertThat(chart.at(options).fieldNames())
+          .toIterable()
+          .filteredOn(name -> !name.matches("maxRun|pingSecret"))
+          .isNotEmpty()
+          .containsExactlyInAnyOrderElementsOf(() -> node.at(options).fieldNames());
+    }
+  }
+
+  @Test
+  void shouldPassExpectationsAndReceiversToTheNodes(@TempDir Path folder) throws Exception {
+    JsonNode secret =
+        Manifests.of(charts.nodes(charts.read("ci/expectations-values.yaml"))).first("Secret");
+    Path file =
+        Files.writeString(
+            folder.resolve("phial.yaml"), secret.at("/stringData/phial.yaml").asText());
+    NodeConfig config =
+        ConfigLoader.loadWithoutSecrets(file, Map.of(), Map.of("gossip.keys-file", "/mounted"))
+            .config();
+    assertThat(config.declared().toString())
+        .contains(
+            "shop/web min=2 {description=The shop: its front, #1, labels=team=shop, severity=warning}")
+        .contains("cron=0 3,15 * * 1-5, tz=Europe/Berlin, grace=30m, max-run=2h", "max-run=1h30m")
+        .contains("url=https://shop.example.com/", "shop/ {cron=0 2 * * 0, tz=UTC, for=2h}");
+    assertThat(config.delivery().receivers())
+        .map(AlertReceiver::name)
+        .containsExactly("pager", "shop");
     assertThat(charts.nodes("expectations: [{id: a, interval: 1h, pingSecret: {name: s, key: k}}]"))
-        .contains("secret-file=/etc/phial/pings/s/k", "mountPath: /etc/phial/pings,", "path: s/k");
+        .contains("secret-file: /etc/phial/pings/s/k", "mountPath: /etc/phial/pings,", "path: s/k");
   }
 
   @Test
