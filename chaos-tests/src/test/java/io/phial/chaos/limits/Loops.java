@@ -129,7 +129,10 @@ final class Loops {
     String needed = operation.at("/security/0/token/0").asText();
     boolean isWrite = List.of("beat", "expect").contains(needed);
     Loop loop = isWrite ? loop(path, needed) : loop("a reader tries everything", "read");
-    String body = needed.equals("beat") && operation.has("requestBody") ? LOG : "";
+    String body =
+        path.matches("/v1/(apply|diff)")
+            ? "expectations: [{id: shop/applied, min: 1}]"
+            : needed.equals("beat") && operation.has("requestBody") ? LOG : "";
     Option base = number -> "";
     List<Option> options = new ArrayList<>();
     for (JsonNode parameter : parameters) {

@@ -31,7 +31,8 @@ public final class Secret {
               + "|[\\p{XDigit}-]{32,}+(?![\\w/.]))");
   private static final Pattern USER = Pattern.compile("(?<=://)\\S+(?=@)|(?<!\\S)[^\\s/]+(?=@)");
   private static final Pattern PATH = Pattern.compile("(://[^\\s/?]*+[/?]|\\?)\\S+");
-  private static final Pattern OPTION = Pattern.compile("(?is)(\\b(?:password|header|secret)=).+");
+  private static final Pattern OPTION =
+      Pattern.compile("(?is)(\\b(?:password|header|secret)=)(?!\\*{6}).+");
 
   private final byte[] bytes;
   private final boolean isGenerated;

@@ -391,6 +391,6 @@ class ExpectationsTest {
         () ->
             json(running.get(0), "/v1/summary")
                 .toString()
-                .contains("expect.ids or probe.targets differs between this node and n1"));
+                .contains("in the settings differ between this node and n1"));
   }
 }

@@ -32,6 +32,7 @@ import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -162,6 +163,11 @@ class OpenApiPropertyTest {
     }
     if (operation.equals("putChecks")) {
       Map.of("count", "64", "failed", "1", "period", "1s").forEach(all::putIfAbsent);
+    }
+    if (operation.matches("apply|diff")) {
+      all.putIfAbsent("set", "shop");
+    } else if (operation.matches("mute|unmute") && parameters.containsKey("tz")) {
+      all.put("cron", "@daily");
     }
     if (operation.equals("askEjection")) {
       all.putIfAbsent("state", "dead");
@@ -377,6 +383,9 @@ class OpenApiPropertyTest {
       uri.add("id=" + id);
     }
     byte[] body = new byte[operation.getRequestBody() == null ? 0 : call.bodyBytes()];
+    if (call.operationId().matches("apply|diff") && call.bodyBytes() <= 8) {
+      body = "expectations: [{id: example/applied, min: 2}]".getBytes(StandardCharsets.UTF_8);
+    }
     if (operation.getOpenAPIPath().startsWith("/v1/admin/")) {
       request.setHeader("authorization", NodeFixture.asOwnUser(node));
     }

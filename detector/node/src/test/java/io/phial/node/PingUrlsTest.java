@@ -299,17 +299,17 @@ class PingUrlsTest {
     String weak = " secret-file=" + Files.writeString(directory.resolve("weak"), "hunter2");
     Map.of(
             "a cron=0 3 * * *",
-            "a value with spaces has no quotes",
+            "'3' is not an option",
             "a every=1h",
-            "an option is unknown",
+            "did you mean interval?",
             "a cron='0 3 * *'",
             "five fields",
             "a interval=1h" + weak,
             "22 to 128 characters",
             "a" + good,
-            "needs a schedule",
+            "only a job or a probe takes a secret",
             "a interval=1h" + good + ",b interval=1h" + good,
-            "its own [secret-file")
+            "needs its own secret")
         .forEach((ids, problem) ->
             assertThatThrownBy(() -> NodeFixture.config("n1", Map.of("expect.ids", ids)))
                 .hasMessageContaining(problem)

@@ -201,7 +201,7 @@ class ProbesTest {
         .contains("needs the probe right");
     assertThat(phialWith(prober, node, "expect", "bank/a", "--url", "tcp://127.0.0.1:1"))
         .contains("needs the expect right");
-    assertThat(phialWith(prober, node, "expect", "shop/db", "--cron", "@daily"))
+    assertThat(phialWith(prober, node, "expect", "shop/db", "--cron", "@daily", "--tz=UTC"))
         .contains("is a probe; forget it first");
     for (String host :
         List.of(

@@ -79,7 +79,7 @@ class MainTest {
         "node --set joim=a|unknown option joim; did you mean join?",
         "node --clients-max 50000001|clients.max must be 0 to 50000000, was 50000001",
         "node --view redis|cluster.view must be auto, hazelcast or embedded, was redis",
-        "node --config /nonexistent.yaml|/nonexistent.yaml must be a readable UTF-8 file",
+        "node --config /nonexistent.yaml|/nonexistent.yaml must be a file that exists",
         "config --http-port -5|http.port must be 0 to 65535 or off, was -5",
         "members --node ftp://x|--node must be a URL such as http://127.0.0.1:8080, was ftp://x",
         "members --node ::|--node must be a URL",

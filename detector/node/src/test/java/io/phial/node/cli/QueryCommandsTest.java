@@ -216,10 +216,25 @@ class QueryCommandsTest {
   }
 
   @Test
-  void shouldExpectAJobInTheZoneOfThisMachine() {
-    assertThat(phial.run("expect", "backup", "--cron", "0 3 * * 1,5", "--new-url", api())).isZero();
+  void shouldExpectAJob() {
+    assertThat(
+            phial.run(
+                "expect",
+                "backup",
+                "--cron",
+                "0 3 * * 1,5",
+                "--tz=UTC",
+                "--new-url",
+                "--label=a=b",
+                api()))
+        .isZero();
     assertThat(asked.get(0))
-        .contains("/v1/expectations/backup?", "cron=0%203%20*%20*%201%2C5", "tz=", "new-url=true");
+        .contains(
+            "/v1/expectations/backup?",
+            "cron=0%203%20*%20*%201%2C5",
+            "tz=UTC",
+            "new-url=true",
+            "labels=a%3Db");
     assertThat(phial.run("expect", "--every", "1h", api())).isEqualTo(2);
   }
 
