@@ -49,16 +49,16 @@ final class Explanation {
           (isJob(client) ? "At most %s between runs (%s)." : "One beat every %s (%s).")
               .formatted(client.duration("intervalMs"), client.text("intervalReason")));
     }
+    // Only the node that took a job's last report knows its protocol.
+    String protocol =
+        isJob(client) && !client.has("protocol") ? "" : ClientsCommand.protocol(client);
     paragraphs.put(
         "beats",
         "Node %s monitors this %s%s. It has been silent for %s."
             .formatted(
                 client.text("home"),
                 isJob(client) ? "job" : "service",
-                // Only the node that took a job's last report knows its protocol.
-                isJob(client) && !client.has("protocol")
-                    ? ""
-                    : " over " + ClientsCommand.protocol(client),
+                protocol.isEmpty() ? "" : " over " + protocol,
                 client.duration("silenceMs")));
     if (client.has("payload")) {
       paragraphs.put(

@@ -457,6 +457,13 @@ class QueryCommandsTest {
   }
 
   @Test
+  void shouldNameNoProtocolForAServiceThatThisNodeHasNotHeard() throws IOException {
+    serveClient(Map.of("id", "x", "verdict", "DEAD", "transport", "UDP", "beats", 0));
+    assertThat(phial.run("explain", api(), "x")).isZero();
+    assertThat(phial.out.toString()).contains("monitors this service. It has been silent");
+  }
+
+  @Test
   void shouldTellAnUnknownIdFromAFailedQuestion() {
     server.createContext("/v1/clients/busy", exchange -> send(exchange, 503, "{}"));
     server.createContext("/other", exchange -> send(exchange, 200, "{}"));
