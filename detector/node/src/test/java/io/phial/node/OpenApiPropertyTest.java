@@ -192,7 +192,7 @@ class OpenApiPropertyTest {
     if (parameters.containsKey("with-secrets") || parameters.containsKey("first-call")) {
       all.putAll(Map.of("id", "example/probed", "url", "http://127.0.0.1:1/", "interval", "1h"));
     }
-    if (parameters.containsKey("replace")) {
+    if (parameters.containsKey("replace") && operation.equals("expect")) {
       all.put("id", "example/replace-" + parameters.get("replace"));
     } else if (operation.equals("expect")) {
       // The examples share an id, and a service beats under it.

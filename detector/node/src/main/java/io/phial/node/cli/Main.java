@@ -199,7 +199,7 @@ public final class Main {
       message = message.replaceFirst("(?s)(?<==|', ').*", Secret.MASK + "'");
       message += message.matches(".*'--token['=].*") ? "; use --token-file or PHIAL_TOKEN" : "";
     }
-    List<String> wrapped = Stream.of(args).dropWhile(word -> !word.equals("--")).skip(1).toList();
+    List<String> wrapped = RunJobCommand.markedCommand(List.of(args));
     if (line.getCommand() instanceof RunJobCommand run && !wrapped.isEmpty()) {
       return run.runUnwatched(wrapped, message);
     }

@@ -93,6 +93,10 @@ final class RunJobCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
+    List<String> marked = markedCommand(spec.commandLine().getParseResult().originalArgs());
+    if (marked.size() > command.size()) {
+      return runUnwatched(marked, "the job's NAME is missing before --");
+    }
     boolean isPiped = sendsOutput && options.useHttp();
     if (sendsOutput && !isPiped) {
       spec.commandLine()
@@ -106,9 +110,15 @@ final class RunJobCommand implements Callable<Integer> {
               Phial.builder().id(id),
               builder -> scheduled(builder).listener(new Refusals()).startRun());
     } catch (RuntimeException e) {
-      return runUnwatched(command, Objects.requireNonNullElse(e.getMessage(), e.toString()));
+      // The rest of a schedule without quotes would pass for the command.
+      return runUnwatched(marked.isEmpty() ? command : marked, Objects.requireNonNullElse(e.getMessage(), e.toString()));
     }
     return watch(run, isPiped);
+  }
+
+  /** Returns the words after {@code --}, if any. */
+  static List<String> markedCommand(List<String> args) {
+    return args.stream().dropWhile(word -> !word.equals("--")).skip(1).toList();
   }
 
   /** Runs a command without reporting it. A mistyped option must not cost a backup. */
