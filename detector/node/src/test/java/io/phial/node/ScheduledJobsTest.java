@@ -26,6 +26,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.ZoneId;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -93,6 +94,18 @@ class ScheduledJobsTest {
     assertDeadAfterHours("m", 62 * 24);
     assertThat(put("a", "?interval=32d&exit=0")).isEqualTo(400);
     assertThat(put("a", "?grace=soon")).isEqualTo(400);
+  }
+
+  @Test
+  void shouldFollowTheLinesOfATimer() throws Exception {
+    String timer = "OnCalendar=Mon..Fri 22:30; Sat,Sun *-*~1..7 20:00:15";
+    Phial.Builder job = Phial.builder().id("timer").nodes(List.of(node.info().tcp()));
+
+    assertThat(job.cron(timer, ZoneId.of("Asia/Tokyo")).startRun().end(0)).isTrue();
+
+    JsonNode client = json(node, "/v1/clients/timer");
+    assertThat(client.path("intervalReason").asText()).isEqualTo(timer + " in Asia/Tokyo");
+    assertThat(put("once", "?cron=OnCalendar=2027-03-01&exit=0")).isEqualTo(400);
   }
 
   @Test

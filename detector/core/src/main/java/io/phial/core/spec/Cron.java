@@ -6,7 +6,6 @@ import static io.phial.common.Nanos.SECOND;
 import io.phial.common.LruMap;
 import io.phial.protocol.ClientIds;
 import java.time.DateTimeException;
-import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.Collections;
@@ -102,13 +101,12 @@ public final class Cron {
 
   /** Writes a Unix time for people, as the clock of the runs shows it. */
   public String text(long epochMillis) {
-    ZonedDateTime time =
-        Instant.ofEpochSecond(Math.floorDiv(epochMillis, 1000)).atZone(times.zone());
+    ZonedDateTime time = times.clock().at(epochMillis);
     return time.toLocalDate() + " " + time.toLocalTime() + " " + clockName();
   }
 
   private String clockName() {
-    return isCalendar() ? times.zone().getId() : zoneName;
+    return isCalendar() ? times.clock().zone().getId() : zoneName;
   }
 
   /** Returns the expression as it was given. */

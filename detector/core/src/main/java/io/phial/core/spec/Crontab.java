@@ -6,16 +6,13 @@ import static io.phial.core.spec.RunGaps.CYCLE_DAYS;
 
 import io.phial.protocol.ClientIds;
 import java.time.LocalDate;
-import java.time.LocalTime;
 import java.time.ZoneId;
-import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A cron expression of five fields in a time zone, with the rules of Vixie cron; see crontab(5) and
@@ -41,7 +38,6 @@ final class Crontab implements RunTimes, ClockPattern {
       List.of("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec");
   private static final List<String> WEEKDAYS =
       List.of("sun", "mon", "tue", "wed", "thu", "fri", "sat");
-  private static final ZonedDateTime EPOCH = LocalDate.EPOCH.atStartOfDay(ZoneOffset.UTC);
   private static final Map<String, String> NICKNAMES =
       Map.of(
           "@hourly", "0 * * * *",
@@ -53,7 +49,7 @@ final class Crontab implements RunTimes, ClockPattern {
           "@annually", "0 0 1 1 *");
 
   private final String expression;
-  private final ZoneId zone;
+  private final ZoneClock clock;
 
   // One bit for each value of a field.
   private final long minutes;
@@ -73,7 +69,7 @@ final class Crontab implements RunTimes, ClockPattern {
   /** Throws {@link IllegalArgumentException} with a message for the user. */
   Crontab(String expression, ZoneId zone) {
     this.expression = expression;
-    this.zone = zone;
+    this.clock = new ZoneClock(zone);
     require(expression.length() <= Cron.CHARS_MAX, "at most " + Cron.CHARS_MAX + " characters");
     String text = NICKNAMES.getOrDefault(expression, expression).toLowerCase(Locale.ROOT);
     String[] words = BLANKS.split(text, -1);
@@ -172,8 +168,8 @@ final class Crontab implements RunTimes, ClockPattern {
   }
 
   @Override
-  public ZoneId zone() {
-    return zone;
+  public ZoneClock clock() {
+    return clock;
   }
 
   private boolean isRunDay(long epochDay) {
@@ -190,7 +186,7 @@ final class Crontab implements RunTimes, ClockPattern {
 
   @Override
   public long nextMillis(long afterMillis) {
-    long offsetSeconds = at(afterMillis).getOffset().getTotalSeconds();
+    long offsetSeconds = clock.at(afterMillis).getOffset().getTotalSeconds();
     // Minutes count the zone's clock. When it goes back, an earlier one may come later.
     long minute = Math.floorDiv(afterMillis + offsetSeconds * 1000, 60_000) - SHIFT_MINUTES_MAX;
     long end = minute + (CYCLE_DAYS + 1L) * DAY_MINUTES;
@@ -247,31 +243,19 @@ final class Crontab implements RunTimes, ClockPattern {
   }
 
   private long offsetMinutes(long epochMinute) {
-    return at(epochMinute * 60_000).getOffset().getTotalSeconds() / 60;
+    return clock.at(epochMinute * 60_000).getOffset().getTotalSeconds() / 60;
   }
 
   /** Returns when a minute of the zone's clock runs. Of two runs, prefers one after the time. */
   private long runMillis(long minute, long afterMillis) {
-    ZonedDateTime time = shown(minute);
+    ZonedDateTime time = clock.shown(minute * 60);
     for (long later = minute + 1; time == null && isFixedTime; later++) {
-      time = shown(later);
+      time = clock.shown(later * 60);
     }
     if (time == null) {
       return afterMillis;
     }
     boolean isOver = !isFixedTime && time.toEpochSecond() * 1000 <= afterMillis;
     return (isOver ? time.withLaterOffsetAtOverlap() : time).toEpochSecond() * 1000;
-  }
-
-  /** Returns when the zone's clock first shows a minute, or null if it skips it. */
-  private @Nullable ZonedDateTime shown(long minute) {
-    LocalDate date = LocalDate.ofEpochDay(Math.floorDiv(minute, DAY_MINUTES));
-    LocalTime wanted = LocalTime.MIN.plusMinutes(minute);
-    ZonedDateTime time = ZonedDateTime.of(date, wanted, zone);
-    return time.toLocalTime().equals(wanted) ? time : null;
-  }
-
-  private ZonedDateTime at(long epochMillis) {
-    return EPOCH.plusSeconds(Math.floorDiv(epochMillis, 1000)).withZoneSameInstant(zone);
   }
 }

@@ -7,13 +7,10 @@ import static io.phial.core.spec.ClockPattern.has;
 import static io.phial.core.spec.RunGaps.CYCLE_DAYS;
 import static io.phial.core.spec.RunGaps.CYCLE_YEARS;
 import static io.phial.core.spec.RunGaps.DAY_SECONDS;
-import static java.time.ZoneOffset.UTC;
 
-import java.time.Instant;
 import java.time.LocalDate;
-import java.time.LocalDateTime;
 import java.time.ZoneId;
-import java.time.zone.ZoneOffsetTransition;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -23,8 +20,6 @@ import java.util.Objects;
  *
  * <p>A time that the clock skips has no run. A time that it shows twice has one, the first. That is
  * what a timer does that was active before the change, because it counts from its last run.
- *
- * <p>A <em>clock second</em> counts from 1970 on the zone's clock.
  */
 final class OnCalendar implements RunTimes {
   private static final long CYCLE_SECONDS = (long) CYCLE_DAYS * DAY_SECONDS;
@@ -35,7 +30,7 @@ final class OnCalendar implements RunTimes {
       LocalDate.of(YEAR_MAX + 1 - CYCLE_YEARS, 1, 1).toEpochDay() * DAY_SECONDS - DAY_SECONDS;
 
   private final List<CalendarEvent> events = new ArrayList<>();
-  private final ZoneId zone;
+  private final ZoneClock clock;
   private final RunGaps gaps;
 
   /**
@@ -57,7 +52,8 @@ final class OnCalendar implements RunTimes {
     if (events.size() > RunGaps.PATTERNS_MAX) {
       throw refusal("must have at most " + RunGaps.PATTERNS_MAX + " events", text);
     }
-    zone = Objects.requireNonNullElse(events.getFirst().zone(), usualZone);
+    ZoneId zone = Objects.requireNonNullElse(events.getFirst().zone(), usualZone);
+    clock = new ZoneClock(zone);
     boolean hasYears = false;
     for (CalendarEvent event : events) {
       ZoneId its = Objects.requireNonNullElse(event.zone(), usualZone);
@@ -71,7 +67,7 @@ final class OnCalendar implements RunTimes {
       throw refusal("must be due on a date that exists", text);
     } else if (gaps.secondsMax() > CYCLE_SECONDS) {
       throw refusal("must be due at least every " + CYCLE_YEARS + " years", text);
-    } else if (gaps.secondsMax() == 0 || nextSecond(LAST_CYCLE_SECOND) == NONE) {
+    } else if (gaps.secondsMax() == 0 || nextRunMillis(LAST_CYCLE_SECOND * 1000) == NONE) {
       throw refusal(
           hasYears
               ? "must repeat without an end, with a year such as * or 2026/2"
@@ -86,38 +82,28 @@ final class OnCalendar implements RunTimes {
   }
 
   @Override
-  public ZoneId zone() {
-    return zone;
+  public ZoneClock clock() {
+    return clock;
   }
 
   @Override
   public long nextMillis(long afterMillis) {
-    long after = Math.floorDiv(afterMillis, 1000);
-    long next = nextSecond(after);
-    return (next == NONE ? after + CYCLE_SECONDS : next) * 1000;
+    long next = nextRunMillis(afterMillis);
+    return next == NONE ? afterMillis + CYCLE_SECONDS * 1000 : next;
   }
 
-  private long nextSecond(long after) {
-    long from = latestShown(after) + 1;
+  private long nextRunMillis(long afterMillis) {
+    long from = clock.highestShown(afterMillis) + 1;
     long lastDay = Math.floorDiv(from, DAY_SECONDS) + CYCLE_DAYS;
     for (long match; (match = firstMatch(from, lastDay)) != NONE; ) {
-      LocalDateTime time = LocalDateTime.ofEpochSecond(match, 0, UTC);
-      ZoneOffsetTransition change = zone.getRules().getTransition(time);
-      if (change == null || change.isOverlap()) {
-        return time.atZone(zone).toEpochSecond();
+      ZonedDateTime time = clock.shown(match);
+      if (time != null) {
+        return time.toEpochSecond() * 1000;
       }
-      from = change.getDateTimeAfter().toEpochSecond(UTC);
+      // Clocks skip whole minutes.
+      from = (Math.floorDiv(match, 60) + 1) * 60;
     }
     return NONE;
-  }
-
-  /** Returns the highest clock second that the zone has shown by a Unix second. */
-  private long latestShown(long second) {
-    LocalDateTime time = LocalDateTime.ofInstant(Instant.ofEpochSecond(second), zone);
-    ZoneOffsetTransition change = zone.getRules().getTransition(time);
-    return change != null && second >= change.toEpochSecond()
-        ? change.getDateTimeBefore().toEpochSecond(UTC) - 1
-        : time.toEpochSecond(UTC);
   }
 
   /** Returns the first clock second from this one on that an event names. */
@@ -142,19 +128,18 @@ final class OnCalendar implements RunTimes {
 
   @Override
   public long countRuns(long afterMillis, long lastMillis) {
-    long after = Math.floorDiv(afterMillis, 1000);
-    long last = Math.floorDiv(lastMillis, 1000);
     long count = 0;
-    long from = latestShown(after) + 1;
-    for (var change = zone.getRules().nextTransition(Instant.ofEpochSecond(after));
-        change != null && change.toEpochSecond() <= last;
-        change = zone.getRules().nextTransition(change.getInstant())) {
+    long from = clock.highestShown(afterMillis) + 1;
+    for (var change = clock.nextChange(afterMillis);
+        change != null && change.toEpochSecond() * 1000 <= lastMillis;
+        change = clock.nextChange(change.toEpochSecond() * 1000)) {
       if (change.isGap()) {
-        count += countMatches(from, change.getDateTimeBefore().toEpochSecond(UTC));
-        from = change.getDateTimeAfter().toEpochSecond(UTC);
+        count +=
+            countMatches(from, change.toEpochSecond() + change.getOffsetBefore().getTotalSeconds());
+        from = change.toEpochSecond() + change.getOffsetAfter().getTotalSeconds();
       }
     }
-    return count + countMatches(from, latestShown(last) + 1);
+    return count + countMatches(from, clock.highestShown(lastMillis) + 1);
   }
 
   /** Counts the clock seconds that an event names, from one up to but excluding another. */
