@@ -77,6 +77,7 @@
     <picocli.version>4.7.7</picocli.version>
     <sqlite-jdbc.version>3.55.0.0</sqlite-jdbc.version>
     <snakeyaml.version>2.7</snakeyaml.version>
+    <fastcsv.version>4.4.1</fastcsv.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <xz.version>1.13</xz.version>
     <micrometer.version>1.18.1</micrometer.version>
@@ -308,6 +309,11 @@
         <groupId>org.hdrhistogram</groupId>
         <artifactId>HdrHistogram</artifactId>
         <version>${hdrhistogram.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>de.siegmar</groupId>
+        <artifactId>fastcsv</artifactId>
+        <version>${fastcsv.version}</version>
       </dependency>
       <dependency>
         <groupId>org.tukaani</groupId>

@@ -2,6 +2,7 @@ package io.phial.bench;
 
 import static io.phial.bench.Fleet.SECOND;
 
+import de.siegmar.fastcsv.reader.CsvReader;
 import io.phial.phi.PhiAccrualDetector;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.cassandra.gms.ArrivalWindows;
 import org.apache.pekko.remote.FailureDetector;
 import org.apache.pekko.remote.PhiAccrualFailureDetector;
@@ -28,19 +30,22 @@ final class Replay {
 
   private record Detector(Runnable heartbeat, BooleanSupplier isAvailable) {}
 
-  /** Reads rows of {@code client,sequence,sent_ms,arrived_ms}, after a header, from stdin. */
+  /** Reads CSV with the columns {@code client} and {@code arrived_ms} from stdin. */
   void run() {
     Map<String, List<Long>> arrivals = new TreeMap<>();
-    new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))
-        .lines()
-        .skip(1)
-        .map(line -> line.split(",", -1))
-        .filter(row -> !row[3].isEmpty())
+    String text =
+        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))
+            .lines()
+            // Nodes of 0.2.0 and 0.3.0 did not quote, so there a quote is a part of the id.
+            .map(line -> line.matches("\"[^,]*(,[^,\"]*){3}") ? line.replace("\"", "%22") : line)
+            .collect(Collectors.joining("\n"));
+    CsvReader.builder().ofNamedCsvRecord(text.replace("\uFEFF", "")).stream()
+        .filter(row -> !row.getField("arrived_ms").isEmpty())
         .forEach(row ->
             arrivals
-                .computeIfAbsent(row[0], id -> new ArrayList<>())
+                .computeIfAbsent(row.getField("client"), id -> new ArrayList<>())
                 // Cassandra takes the time 0 for "no beat yet".
-                .add(SECOND + (long) (Double.parseDouble(row[3]) * 1e6)));
+                .add(SECOND + (long) (Double.parseDouble(row.getField("arrived_ms")) * 1e6)));
     arrivals.values().forEach(times -> times.sort(null));
     System.out.println("mistakes/gaps among a sender's beats 2-10, -100, -1,000 and later ones");
     for (int threshold : List.of(2, 3, 4, 8)) {

@@ -82,7 +82,7 @@ public final class QosCommand extends Subcommand {
 
   private Curves recorded(Path csv) {
     try {
-      TimeUnit times = TraceFile.unitOf("_" + unit).orElseThrow();
+      TimeUnit times = TraceColumns.unitOf(unit).orElseThrow();
       RecordedTrace trace = new RecordedTrace(csv, times, (long) (millis * 1e6));
       Curves curves = sweep(trace);
       if (curves.scores().get(0).beats() == 0) {

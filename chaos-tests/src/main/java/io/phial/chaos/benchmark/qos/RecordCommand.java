@@ -3,6 +3,7 @@ package io.phial.chaos.benchmark.qos;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.phial.Endpoint;
+import io.phial.node.owner.RecordingWriter;
 import java.io.IOException;
 import java.io.Writer;
 import java.net.DatagramPacket;
@@ -15,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -33,7 +35,7 @@ import picocli.CommandLine.Option;
     exitCodeList = {"0:done", "1:no beat arrived", "2:bad usage, address or file"})
 public final class RecordCommand extends Subcommand {
   private static final String NAME = "[A-Za-z0-9._-]{1,64}";
-  private static final Pattern BEAT = Pattern.compile(NAME + ",[0-9]{1,15},[0-9]{1,15}");
+  private static final Pattern BEAT = Pattern.compile("(" + NAME + "),([0-9]{1,15}),([0-9]{1,15})");
 
   @Option(names = "--listen", paramLabel = "HOST:PORT", description = "Receive at this address.")
   private @Nullable String listen;
@@ -111,12 +113,13 @@ public final class RecordCommand extends Subcommand {
   private int receive(InetSocketAddress local, Path file) throws IOException {
     long startNanos = System.nanoTime();
     long epochMicros = System.currentTimeMillis() * 1_000;
+    RecordingWriter lines = new RecordingWriter();
     int rows = 0;
     long ignored = 0;
     try (DatagramSocket socket = new DatagramSocket(local);
         Writer csv = Files.newBufferedWriter(file, StandardOpenOption.CREATE_NEW)) {
       socket.setSoTimeout(100);
-      csv.write("client,sequence,sent_ms,arrived_us\n");
+      csv.write(lines.header("us"));
       say("recording at " + listen + " for " + seconds + " s");
       while (System.nanoTime() - startNanos < TimeUnit.SECONDS.toNanos(seconds)
           && rows < RecordedTrace.UNSORTED_ROWS_MAX) {
@@ -127,9 +130,10 @@ public final class RecordCommand extends Subcommand {
           continue;
         }
         long micros = TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - startNanos) + epochMicros;
-        String beat = new String(packet.getData(), 0, packet.getLength(), US_ASCII);
-        if (BEAT.matcher(beat).matches()) {
-          csv.append(beat + "," + micros + "\n").flush();
+        Matcher beat = BEAT.matcher(new String(packet.getData(), 0, packet.getLength(), US_ASCII));
+        if (beat.matches()) {
+          csv.write(lines.row(beat.group(1), beat.group(2), beat.group(3), Long.toString(micros)));
+          csv.flush();
           rows++;
         } else {
           ignored++;

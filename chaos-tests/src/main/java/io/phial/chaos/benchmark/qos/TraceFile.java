@@ -16,32 +16,25 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
+import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 import org.tukaani.xz.XZInputStream;
 
 /**
- * One pass over the rows of a recorded trace: client, sequence, send time, arrival time, separated
- * by commas. Blank lines and lines that begin with # are skipped. The first row may be a header, in
- * which each time column may end in its unit (ns, us, ms, s). The file is UTF-8 text, which may be
- * compressed with gzip or xz.
+ * One pass over the rows of a recorded trace, which is CSV with {@link TraceColumns}. The first row
+ * may be a header. Blank rows and lines that begin with # are skipped. The file is UTF-8 text,
+ * which may be compressed with gzip or xz.
  */
 final class TraceFile {
-  /** The maximum line length, in characters. */
-  static final int LINE_CHARS_MAX = 512;
+  /** The maximum length of a row, in characters. */
+  static final int LINE_CHARS_MAX = 4096;
 
   private static final char BYTE_ORDER_MARK = 0xFEFF;
-  private static final Map<TimeUnit, String> ENDINGS =
-      Map.of(
-          TimeUnit.NANOSECONDS, "ns|nanos(econds)?",
-          TimeUnit.MICROSECONDS, "us|micros(econds)?",
-          TimeUnit.MILLISECONDS, "ms|millis(econds)?",
-          TimeUnit.SECONDS, "_s|(?<!nano|micro|milli)seconds");
+  private static final Pattern NUMBER_START = Pattern.compile("[-+.0-9]");
+  private static final Pattern SEPARATOR_HINT = Pattern.compile("sep=.");
 
   /**
    * One beat.
@@ -55,22 +48,18 @@ final class TraceFile {
   /** True if the last row was ignored, because its writer had not finished it. */
   boolean isCutOff;
 
-  private TimeUnit sentUnit;
-  private TimeUnit arrivedUnit;
+  private TraceColumns columns;
+
+  /** Null until the first row is read. */
+  private @Nullable TraceCells cells;
+
+  /** The line in which the present row starts. */
   private long line = 1;
+
   private int arrivalDigits;
-  private boolean isFirstRow = true;
 
   TraceFile(TimeUnit unit) {
-    sentUnit = unit;
-    arrivedUnit = unit;
-  }
-
-  /** Returns the unit in which a column's name ends. */
-  static Optional<TimeUnit> unitOf(String column) {
-    return ENDINGS.keySet().stream()
-        .filter(unit -> column.matches("(?i).*(" + ENDINGS.get(unit) + ")"))
-        .findAny();
+    columns = TraceColumns.usual(unit);
   }
 
   /**
@@ -81,19 +70,7 @@ final class TraceFile {
   void read(Path file, long lastLine, Consumer<Row> sink) {
     try (InputStream bytes = new BufferedInputStream(Files.newInputStream(file));
         Reader in = new BufferedReader(new InputStreamReader(unpack(bytes), UTF_8.newDecoder()))) {
-      StringBuilder text = new StringBuilder();
-      for (int c = in.read(); c >= 0 && line <= lastLine; c = in.read()) {
-        if (c == '\n') {
-          parse(text.toString().strip(), true, sink);
-          text.setLength(0);
-          line++;
-        } else if (text.length() == LINE_CHARS_MAX) {
-          throw error(line, "must not be longer than " + LINE_CHARS_MAX + " characters");
-        } else if (c != BYTE_ORDER_MARK) {
-          text.append((char) c);
-        }
-      }
-      parse(text.toString().strip(), false, sink);
+      readRows(in, lastLine, sink);
     } catch (CharacterCodingException e) {
       throw new IllegalArgumentException(
           "the file must be UTF-8 text, plain or compressed with gzip or xz", e);
@@ -116,44 +93,110 @@ final class TraceFile {
     };
   }
 
-  private void parse(String text, boolean isEnded, Consumer<Row> sink) {
-    if (text.isEmpty() || text.startsWith("#")) {
-      return;
+  private void readRows(Reader in, long lastLine, Consumer<Row> sink) throws IOException {
+    StringBuilder text = new StringBuilder();
+    long lines = 0;
+    int before = -1;
+    for (int c = in.read(); c >= 0 && line <= lastLine; before = c, c = in.read()) {
+      if (c == BYTE_ORDER_MARK || (c == '\n' && before == '\r')) {
+        continue;
+      } else if (c == '\n' || c == '\r') {
+        lines++;
+        if (parse(text.toString(), true, sink)) {
+          text.setLength(0);
+          line = lines + 1;
+          continue;
+        }
+      }
+      if (text.length() == LINE_CHARS_MAX) {
+        throw lines >= line
+            ? openQuote()
+            : error(line, "must not be longer than " + LINE_CHARS_MAX + " characters");
+      }
+      text.append((char) c);
     }
-    List<String> fields = Stream.of(text.split(",", -1)).map(String::strip).toList();
-    int digits = fields.size() < 4 ? -1 : fields.get(3).split("\\.", -1)[0].length();
-    if (!isEnded && !isFirstRow && digits < arrivalDigits) {
+    if (!parse(text.toString(), false, sink)) {
+      if (cells == null || lines >= line) {
+        throw openQuote();
+      }
       isCutOff = true;
-    } else if (fields.size() != 4) {
-      throw error(
-          line,
-          "must have 4 fields (client, sequence, send time, arrival time), has " + fields.size());
-    } else if (isFirstRow && fields.stream().skip(1).allMatch(f -> f.matches("[^-+.0-9].*"))) {
-      // A column of the header without a unit has that of the other.
-      sentUnit = unitOf(fields.get(2)).or(() -> unitOf(fields.get(3))).orElse(sentUnit);
-      arrivedUnit = unitOf(fields.get(3)).orElse(sentUnit);
-    } else {
-      arrivalDigits = digits;
-      sink.accept(row(fields));
     }
-    isFirstRow = false;
   }
 
-  private Row row(List<String> fields) {
-    if (fields.get(0).isEmpty()) {
+  private IllegalArgumentException openQuote() {
+    return error(line, "a cell that starts with a quote must end with one");
+  }
+
+  /** Returns false if the row goes on in the next line, within a quoted cell. */
+  private boolean parse(String text, boolean isEnded, Consumer<Row> sink) {
+    boolean isFirstRow = cells == null;
+    // Excel names the separator in a line of its own.
+    if (text.isBlank()
+        || text.stripLeading().startsWith("#")
+        || (isFirstRow && SEPARATOR_HINT.matcher(text).matches())) {
+      return true;
+    }
+    TraceCells format = cells == null ? TraceCells.of(text) : cells;
+    List<String> fields = format.split(text);
+    if (fields.isEmpty() || fields.stream().allMatch(String::isEmpty)) {
+      return !fields.isEmpty();
+    }
+    cells = format;
+    if (isFirstRow
+        && fields.stream().skip(1).noneMatch(field -> NUMBER_START.matcher(field).lookingAt())) {
+      readHeader(fields);
+      return true;
+    }
+    String arrived =
+        fields.size() < columns.count()
+            ? null
+            : format.withDecimalPoint(fields.get(columns.arrived()));
+    int digits = arrived == null ? -1 : arrived.split("\\.", -1)[0].length();
+    if (!isEnded && !isFirstRow && digits < arrivalDigits) {
+      isCutOff = true;
+    } else if (fields.size() != columns.count()) {
+      String which =
+          columns.count() == 4 ? "client, sequence, send time, arrival time" : "as the header has";
+      throw error(
+          line, "must have " + columns.count() + " fields (" + which + "), has " + fields.size());
+    } else {
+      arrivalDigits = digits;
+      sink.accept(row(fields, format));
+    }
+    return true;
+  }
+
+  private void readHeader(List<String> names) {
+    try {
+      columns = TraceColumns.of(names, columns.arrivedUnit());
+    } catch (IllegalArgumentException e) {
+      throw error(line, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private Row row(List<String> fields, TraceCells format) {
+    String client = fields.get(columns.client());
+    if (client.isEmpty()) {
       throw error(line, "client must not be empty");
     }
-    Long sent = nanos("send time", fields.get(2), sentUnit);
-    Long arrived = nanos("arrival time", fields.get(3), arrivedUnit);
+    String sentText = columns.sent() < 0 ? "" : fields.get(columns.sent());
+    Long sent = nanos("send time", format.withDecimalPoint(sentText), columns.sentUnit());
+    Long arrived =
+        nanos(
+            "arrival time",
+            format.withDecimalPoint(fields.get(columns.arrived())),
+            columns.arrivedUnit());
+    String sequence = fields.get(columns.sequence());
     try {
-      return new Row(line, fields.get(0).intern(), Long.parseLong(fields.get(1)), sent, arrived);
+      return new Row(line, client.intern(), Long.parseLong(sequence), sent, arrived);
     } catch (NumberFormatException e) {
-      throw error(line, "sequence must be a whole number, was '" + fields.get(1) + "'");
+      throw error(line, "sequence must be a whole number, was '" + sequence + "'");
     }
   }
 
   private @Nullable Long nanos(String field, String value, TimeUnit unit) {
-    if (value.isEmpty()) {
+    // R writes NA for a missing value.
+    if (value.isEmpty() || value.equals("NA")) {
       return null;
     }
     try {

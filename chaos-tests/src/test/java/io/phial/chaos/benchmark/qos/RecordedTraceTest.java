@@ -136,6 +136,6 @@ class RecordedTraceTest {
   @Test
   void shouldRefuseALineWithoutEnd() {
     assertThatThrownBy(() -> trace("a".repeat(TraceFile.LINE_CHARS_MAX + 1)))
-        .hasMessage("line 1: must not be longer than 512 characters");
+        .hasMessage("line 1: must not be longer than 4096 characters");
   }
 }

@@ -38,7 +38,6 @@ public final class ArrivalCsvRecorder implements ArrivalListener {
   public static final long BYTES_MAX = 80_000_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(ArrivalCsvRecorder.class);
-  private static final String HEADER = "client,sequence,sent_ms,arrived_ms\n";
   private static final int CLIENTS_MAX = 10_000;
   private static final int ROW_BYTES_MAX = 512;
   private static final int WAITING_MAX = 16_384;
@@ -56,7 +55,8 @@ public final class ArrivalCsvRecorder implements ArrivalListener {
   private final long epochOffsetNanos = System.currentTimeMillis() * 1_000_000 - System.nanoTime();
   private volatile boolean isRecording = true;
 
-  // These two are confined to the writing thread.
+  // These are confined to the writing thread.
+  private final RecordingWriter csv = new RecordingWriter();
   private final Map<String, Written> latest = new HashMap<>();
   private long bytes;
 
@@ -116,7 +116,7 @@ public final class ArrivalCsvRecorder implements ArrivalListener {
   private void run(OutputStream out) {
     try (out) {
       if (bytes == 0) {
-        write(out, HEADER);
+        write(out, csv.header("ms"));
       }
       while (bytes < bytesMax && (isRecording || !waiting.isEmpty())) {
         Arrival next = waiting.poll();
@@ -146,10 +146,8 @@ public final class ArrivalCsvRecorder implements ArrivalListener {
     long sequence =
         goesOn ? Objects.requireNonNull(before).sequence() + Math.max(1, beat.beats()) : 0;
     latest.put(beat.id(), new Written(sequence, beat.nowNanos()));
-    // A comma would end the field, and a leading # would make the line a comment.
-    String client = beat.id().replace("%", "%25").replace(",", "%2C").replace("#", "%23");
     BigDecimal millis = BigDecimal.valueOf((epochOffsetNanos + beat.nowNanos()) / 1_000, 3);
-    write(out, client + "," + sequence + ",," + millis.toPlainString() + "\n");
+    write(out, csv.row(beat.id(), Long.toString(sequence), "", millis.toPlainString()));
   }
 
   private void write(OutputStream out, String line) throws IOException {

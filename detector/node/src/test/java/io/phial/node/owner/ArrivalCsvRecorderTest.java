@@ -46,10 +46,22 @@ class ArrivalCsvRecorderTest {
         .map(line -> line.replaceFirst("[0-9]{13}\\.[0-9]{3}$", "TIME"))
         .containsExactly(
             "client,sequence,sent_ms,arrived_ms",
-            "%23a%2Cb,0,,TIME",
-            "%23a%2Cb,1,,TIME",
-            "%23a%2Cb,3,,TIME",
-            "%23a%2Cb,0,,TIME");
+            "\"#a,b\",0,,TIME",
+            "\"#a,b\",1,,TIME",
+            "\"#a,b\",3,,TIME",
+            "\"#a,b\",0,,TIME");
+  }
+
+  @Test
+  void shouldWriteAnyIdAsOneCellThatIsNoFormula() throws IOException {
+    ArrivalCsvRecorder recorder = open(ArrivalCsvRecorder.BYTES_MAX);
+    for (String id : List.of("\"q", "=1+1", "'=1+1", "@a", "-a", "+a", "a;=1", "#a", "5%")) {
+      recorder.onArrival(id, 1, 0, 1);
+    }
+    assertThat(stop(recorder).stream().skip(1))
+        .map(line -> line.substring(0, line.indexOf(",0,,")))
+        .containsExactly(
+            "\"\"\"q\"", "'=1+1", "''=1+1", "'@a", "'-a", "'+a", "\"a;=1\"", "\"#a\"", "5%");
   }
 
   @Test
