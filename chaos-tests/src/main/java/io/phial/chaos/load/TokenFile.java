@@ -1,5 +1,6 @@
 package io.phial.chaos.load;
 
+import io.phial.common.SavedText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +30,7 @@ final class TokenFile {
     try {
       if (file != null && !Files.getLastModifiedTime(file).equals(modified)) {
         modified = Files.getLastModifiedTime(file);
-        String text = Files.readString(file).strip();
+        String text = SavedText.decode(Files.readAllBytes(file)).strip();
         tokens = text.isEmpty() ? tokens : text.lines().toList();
         modified = text.isEmpty() ? null : modified;
       }

@@ -5,6 +5,7 @@ import static io.phial.client.access.NodeApi.encoded;
 import io.phial.client.access.TlsContexts;
 import io.phial.common.DurationText;
 import io.phial.common.Nanos;
+import io.phial.common.SavedText;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.PodIds;
 import java.io.IOException;
@@ -50,7 +51,8 @@ final class HttpPhialApi implements PhialApi {
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(Duration.ofSeconds(2));
     if (!caFile.isEmpty()) {
-      builder.sslContext(TlsContexts.trusting(Files.readString(Path.of(caFile))));
+      builder.sslContext(
+          TlsContexts.trusting(SavedText.decode(Files.readAllBytes(Path.of(caFile)))));
     }
     this.http = builder.build();
   }
@@ -156,7 +158,9 @@ final class HttpPhialApi implements PhialApi {
                 URI.create(url + "/v1/" + path + (query.isEmpty() ? "" : "?" + query)))
             .method(method, HttpRequest.BodyPublishers.ofString(body));
     if (!tokenFile.isEmpty()) {
-      request.header("Authorization", "Bearer " + Files.readString(Path.of(tokenFile)).strip());
+      request.header(
+          "Authorization",
+          "Bearer " + SavedText.decode(Files.readAllBytes(Path.of(tokenFile))).strip());
     }
     var pending = http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString());
     try {

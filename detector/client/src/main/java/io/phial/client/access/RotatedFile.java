@@ -1,9 +1,9 @@
 package io.phial.client.access;
 
+import io.phial.common.SavedText;
 import io.phial.common.Secret;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Function;
@@ -36,7 +36,7 @@ final class RotatedFile<T> {
   /** Returns the content, or the last valid one while the file is missing, empty or invalid. */
   synchronized T read() throws IOException {
     try (InputStream in = Files.newInputStream(path)) {
-      String text = new String(in.readNBytes(BYTES_MAX), StandardCharsets.ISO_8859_1);
+      String text = SavedText.decode(in.readNBytes(BYTES_MAX));
       if (last == null || !text.equals(lastText)) {
         last = parser.apply(text);
         lastText = text;

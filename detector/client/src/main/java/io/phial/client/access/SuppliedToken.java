@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.Objects.requireNonNullElse;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
+import io.phial.common.SavedText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -79,7 +80,7 @@ final class SuppliedToken implements Credentials.TokenSource {
       if (process.waitFor() != 0) {
         throw new Unusable("exited with code " + process.exitValue());
       }
-      return new String(out.readNBytes(out.available()), ISO_8859_1);
+      return SavedText.decode(out.readNBytes(out.available()));
     } finally {
       process.descendants().forEach(ProcessHandle::destroyForcibly);
       process.destroyForcibly();

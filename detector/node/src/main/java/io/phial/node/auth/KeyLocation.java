@@ -3,6 +3,7 @@ package io.phial.node.auth;
 import static io.phial.node.config.AuthSettings.DISCOVERY_PATH;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.phial.common.SavedText;
 import io.phial.node.config.Url;
 import io.phial.node.outbound.Outbound;
 import io.phial.node.outbound.OutboundHttp;
@@ -136,7 +137,7 @@ record KeyLocation(String name, @Nullable Path serviceAccount) {
       if (all.length > BYTES_MAX) {
         throw new IOException(TOO_LONG);
       }
-      return new String(all, UTF_8);
+      return SavedText.decode(all);
     }
   }
 }

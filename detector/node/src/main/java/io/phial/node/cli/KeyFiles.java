@@ -1,8 +1,8 @@
 package io.phial.node.cli;
 
 import static io.phial.node.config.PrivateFiles.CLIENT_SECRETS_MAX;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.phial.common.SavedText;
 import io.phial.common.Secret;
 import io.phial.node.auth.TokenIssuer;
 import io.phial.node.config.PrivateFiles;
@@ -31,6 +31,10 @@ final class KeyFiles {
 
   private KeyFiles() {}
 
+  static String read(Path file) throws IOException {
+    return SavedText.decode(Files.readAllBytes(file));
+  }
+
   /** Writes a new private key, adds its public key to the key set and returns the new file. */
   static Path addSigningKey(Path directory, boolean isRotation) throws IOException {
     Path file = directory.resolve("token-key.pem");
@@ -38,7 +42,7 @@ final class KeyFiles {
     if (isRotation) {
       keys = readKeySet(directory);
       if (Files.exists(file)) {
-        replace(directory.resolve(OLD_KEY), Files.readString(file), PRIVATE);
+        replace(directory.resolve(OLD_KEY), read(file), PRIVATE);
         Files.delete(file);
       }
     } else if (Files.exists(file) || Files.exists(directory.resolve(JWKS))) {
@@ -69,7 +73,7 @@ final class KeyFiles {
   private static JsonArray readKeySet(Path directory) throws IOException {
     Path file = directory.resolve(JWKS);
     try {
-      return new JsonObject(Files.readString(file)).getJsonArray("keys").copy();
+      return new JsonObject(read(file)).getJsonArray("keys").copy();
     } catch (IOException | RuntimeException e) {
       throw new IOException(file + " must be a readable JWKS", e);
     }
@@ -82,7 +86,7 @@ final class KeyFiles {
 
   static TokenIssuer readIssuer(Path file) throws IOException {
     try (InputStream in = file.toString().equals("-") ? System.in : Files.newInputStream(file)) {
-      return TokenIssuer.fromPem(new String(in.readNBytes(KEY_BYTES_MAX), UTF_8));
+      return TokenIssuer.fromPem(SavedText.decode(in.readNBytes(KEY_BYTES_MAX)));
     } catch (IOException | IllegalArgumentException e) {
       throw new IOException(
           "--key must be a readable PEM file with an unencrypted RSA private key of 2048 bits or more, was "
@@ -93,7 +97,8 @@ final class KeyFiles {
 
   /** Appends a secret and returns how many the file now holds. */
   static int addClientSecret(Path file, byte[] secret) throws IOException {
-    List<String> lines = new ArrayList<>(Files.exists(file) ? Files.readAllLines(file) : List.of());
+    List<String> lines =
+        new ArrayList<>(Files.exists(file) ? read(file).lines().toList() : List.of());
     lines.removeIf(String::isBlank);
     if (PrivateFiles.readKeys(file.toString(), CLIENT_SECRETS_MAX - 1).size() != lines.size()) {
       throw new IOException(

@@ -3,7 +3,6 @@ package io.phial.node.cli;
 import io.phial.membership.wire.KeyRing;
 import io.phial.node.config.PrivateFiles;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -185,7 +184,7 @@ final class KeygenCommand implements Callable<Integer> {
     String note = "";
     KeyRing ring;
     if (Files.exists(target)) {
-      String before = Files.readString(target, StandardCharsets.US_ASCII);
+      String before = KeyFiles.read(target);
       KeyRing known = known(target, before);
       boolean complete = !known.clusterId().isEmpty();
       ring =

@@ -7,7 +7,6 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.sockets.Reloader;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,8 +34,7 @@ final class KeyFileWatch {
   }
 
   private Future<KeyRing> read(Vertx vertx) {
-    return Reloader.read(vertx, config.keysFile(), KeyRing.TEXT_CHARS_MAX)
-        .map(text -> KeyRing.parse(text.toString(StandardCharsets.US_ASCII)));
+    return Reloader.read(vertx, config.keysFile(), KeyRing.TEXT_CHARS_MAX).map(KeyRing::parse);
   }
 
   private boolean take(CurrentKeyRing keys, KeyRing next) {

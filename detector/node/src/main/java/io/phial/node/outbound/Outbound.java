@@ -2,6 +2,7 @@ package io.phial.node.outbound;
 
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.util.NetUtil;
+import io.phial.common.SavedText;
 import io.phial.membership.net.ConnectFailures;
 import io.phial.node.config.OutboundSettings;
 import io.phial.node.config.StartException;
@@ -11,11 +12,13 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.net.TrustOptions;
 import io.vertx.core.shareddata.Shareable;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.SocketException;
 import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -81,7 +84,9 @@ public final class Outbound implements Shareable {
   }
 
   private static TrustManagerFactory trusting(String file) {
-    try (InputStream pem = Files.newInputStream(Path.of(file))) {
+    try {
+      String text = SavedText.decode(Files.readAllBytes(Path.of(file)));
+      InputStream pem = new ByteArrayInputStream(text.getBytes(StandardCharsets.ISO_8859_1));
       List<Certificate> all =
           new ArrayList<>(CertificateFactory.getInstance("X.509").generateCertificates(pem));
       if (all.isEmpty()) {

@@ -1,10 +1,9 @@
 package io.phial.node.sockets;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.LoadingCache;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.common.SavedText;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.StartException;
 import io.vertx.core.Future;
@@ -79,7 +78,7 @@ public final class ClientCertificateAuthorities implements X509TrustManager, Sha
     if (file.toFile().length() > TlsFiles.FILE_BYTES_MAX) {
       throw new IOException("it must be at most " + TlsFiles.FILE_BYTES_MAX + " bytes");
     }
-    String pem = Files.notExists(file) ? "" : Files.readString(file, ISO_8859_1);
+    String pem = Files.notExists(file) ? "" : SavedText.decode(Files.readAllBytes(file));
     if (pem.equals(used)) {
       return false;
     }

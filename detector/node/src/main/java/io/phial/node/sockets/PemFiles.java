@@ -8,7 +8,6 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.net.PemTrustOptions;
 import io.vertx.core.net.impl.KeyStoreHelper;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -49,8 +48,8 @@ public final class PemFiles {
       return Buffer.buffer();
     }
     String why = "holds something else";
-    try (InputStream in = Files.newInputStream(Path.of(path))) {
-      Buffer content = Buffer.buffer(in.readNBytes((int) TlsFiles.FILE_BYTES_MAX));
+    try {
+      Buffer content = PemOptions.read(path);
       if (isValid.test(content)) {
         return content;
       }

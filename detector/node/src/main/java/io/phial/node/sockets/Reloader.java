@@ -2,10 +2,10 @@ package io.phial.node.sockets;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.common.SavedText;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.file.FileSystem;
 import java.time.Duration;
 import java.util.List;
@@ -100,14 +100,15 @@ public final class Reloader {
     return vertx.sharedData().getLocalMap(Reloader.class.getName());
   }
 
-  /** Reads a file without blocking, unless it is too large. */
-  public static Future<Buffer> read(Vertx vertx, String path, long bytesMax) {
+  /** Reads a file as {@link SavedText} without blocking, unless it is too large. */
+  public static Future<String> read(Vertx vertx, String path, long bytesMax) {
     FileSystem files = vertx.fileSystem();
     return files
         .props(path)
         .compose(props ->
             props.size() > bytesMax
                 ? Future.failedFuture(path + " is larger than " + bytesMax + " bytes")
-                : files.readFile(path));
+                : files.readFile(path))
+        .map(content -> SavedText.decode(content.getBytes()));
   }
 }

@@ -44,8 +44,7 @@ final class TlsFiles {
 
   /** Gives a new server the files. A peer may still connect without a certificate. */
   void configure(NetServerOptions server) {
-    server.setKeyCertOptions(
-        new PemKeyCertOptions().setCertPath(config.tlsCert()).setKeyPath(config.tlsKey()));
+    server.setKeyCertOptions(new PemOptions.KeyCert(config.tlsCert(), config.tlsKey()));
     askForCertificates(server.getSslOptions());
   }
 
@@ -72,7 +71,7 @@ final class TlsFiles {
   }
 
   private Future<Buffer> read(String path) {
-    return Reloader.read(vertx, path, FILE_BYTES_MAX);
+    return Reloader.read(vertx, path, FILE_BYTES_MAX).map(Buffer::buffer);
   }
 
   private Future<Boolean> take(Contents next) {

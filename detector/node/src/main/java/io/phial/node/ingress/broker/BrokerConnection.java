@@ -4,10 +4,10 @@ import io.netty.handler.codec.mqtt.MqttQoS;
 import io.phial.Endpoint;
 import io.phial.node.config.BrokerSettings;
 import io.phial.node.outbound.Outbound;
+import io.phial.node.sockets.PemOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.net.PemTrustOptions;
 import io.vertx.mqtt.MqttClient;
 import io.vertx.mqtt.MqttClientOptions;
 import io.vertx.mqtt.MqttConnectionException;
@@ -64,7 +64,7 @@ final class BrokerConnection {
     }
     options.setSsl(settings.isTls()).setHostnameVerificationAlgorithm("HTTPS");
     if (!settings.caFile().isEmpty()) {
-      options.setTrustOptions(new PemTrustOptions().addCertPath(settings.caFile()));
+      options.setTrustOptions(new PemOptions.Trust(settings.caFile()));
     } else {
       options.setTrustOptions(outbound.trust());
     }
