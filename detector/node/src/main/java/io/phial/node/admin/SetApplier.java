@@ -1,18 +1,27 @@
 package io.phial.node.admin;
 
 import io.phial.core.replication.Row;
+import io.phial.node.admin.AdminWriter.Author;
 import io.phial.node.config.DeclaredExpectation;
 import io.phial.node.config.DeclaredSet;
 import io.phial.node.config.Expectation;
+import io.phial.node.eventloop.Loop;
+import io.phial.node.limits.FairQueue;
 import io.phial.node.replication.ReplicatedStore;
+import io.phial.node.replication.ReplicatedStore.Quorum;
 import io.phial.node.replication.StorageQuota;
 import io.vertx.core.Future;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
@@ -20,6 +29,10 @@ import java.util.stream.Stream;
  * back. Thread-safe; no method blocks.
  */
 public final class SetApplier {
+  /** So many entries take one turn of the loop, which the runs of jobs need too, and one write. */
+  private static final int SLICE = 200;
+
+  private final FairQueue turns = new FairQueue("sets", 1, 32);
   private final ReplicatedStore replicatedStore;
   private final AdminWriter writer;
   private final Expectations table;
@@ -35,65 +48,110 @@ public final class SetApplier {
 
   /**
    * Compares sets with what a majority has stored. Unless that is a dry run or finds a problem, it
-   * writes all changes. Fails like {@link Expectations#put}.
+   * writes all changes, with the removals last. Fails like {@link Expectations#put}, and may then
+   * have written some.
    */
   public Future<SetPlan> apply(SetPlan.Request request) {
-    return writer.run(
-        request.author(),
-        ReplicatedStore.Quorum.MAJORITY,
-        rows -> {
-          SetPlan plan = plan(request);
-          if (plan.problems().isEmpty()) {
-            admit(plan, request);
-            if (!request.isDryRun()) {
-              write(plan, request, rows);
-            }
-          }
-          return plan;
-        });
+    return turns.run(
+        request.author().tenant(),
+        () ->
+            replicatedStore
+                .read(Quorum.MAJORITY)
+                .compose(_ -> compare(request))
+                .compose(plan ->
+                    plan.problems().isEmpty()
+                        ? carryOut(plan, request).map(plan)
+                        : Future.succeededFuture(plan)));
   }
 
   /** Compares sets with this node's copy, and writes nothing. */
   public Future<SetPlan> compare(SetPlan.Request request) {
-    return replicatedStore.loop().call(() -> Future.succeededFuture(plan(request)));
+    Loop loop = replicatedStore.loop();
+    SetPlan plan = new SetPlan(request, table, mutes);
+    return inSlices(
+            plan.steps(),
+            steps ->
+                loop.call(() -> {
+                  steps.forEach(Runnable::run);
+                  return Future.succeededFuture();
+                }))
+        .map(plan);
   }
 
-  /** Compares sets with this node's copy. On the replicated store's loop. */
-  SetPlan plan(SetPlan.Request request) {
-    return SetPlan.of(request, table, mutes);
+  private static <T> Future<?> inSlices(List<T> all, Function<List<T>, Future<?>> work) {
+    Future<?> done = Future.succeededFuture();
+    for (List<T> slice : all.stream().gather(Gatherers.windowFixed(SLICE)).toList()) {
+      done = done.compose(_ -> work.apply(slice));
+    }
+    return done;
   }
 
-  /** No quota limits the operator's own settings. */
-  private void admit(SetPlan plan, SetPlan.Request request) {
+  private Future<?> carryOut(SetPlan plan, SetPlan.Request request) {
+    // No quota limits the operator's own settings.
     if (request.sets().stream().noneMatch(set -> set.name().equals(DeclaredSet.SETTINGS))) {
-      Stream<Row.Text> expectations =
-          plan.expectationEdits.stream()
-              .flatMap(edit -> Stream.ofNullable(edit.after()))
-              .map(one -> Expectations.text(one, request.author()));
-      Stream<Row.Text> windows =
-          plan.muteEdits.stream()
-              .flatMap(edit -> Stream.ofNullable(edit.after()))
-              .map(RecurringMutes::text);
-      replicatedStore.admitAll(Stream.concat(expectations, windows).toList());
+      replicatedStore.admitAll(plan.facts);
     }
+    if (request.isDryRun()) {
+      return Future.succeededFuture();
+    }
+    Author author = request.author();
+    return replicatedStore
+        .awaitDurable(latestFacts(request), Quorum.MAJORITY)
+        .compose(_ ->
+            inSlices(
+                plan.muteEdits, edits -> write(author, rows -> writeMutes(edits, author, rows))))
+        .compose(_ ->
+            inSlices(
+                plan.expectationEdits,
+                edits -> write(author, rows -> writeExpectations(edits, author, rows))));
   }
 
-  private void write(SetPlan plan, SetPlan.Request request, List<Row> rows) {
-    plan.expectationEdits.forEach(edit -> table.write(edit, request.author(), rows));
-    plan.muteEdits.forEach(edit -> mutes.write(edit, request.author(), rows));
-    table.onRows(rows);
+  /**
+   * The caller may be repeating a request that got 503. Its last slice is then stored, but not
+   * durable.
+   */
+  private List<Row> latestFacts(SetPlan.Request request) {
+    return request.sets().stream()
+        .flatMap(set ->
+            Stream.concat(
+                set.expectations().stream()
+                    .map(one -> replicatedStore.present(StorageQuota.EXPECTATION, one.id())),
+                set.mutes().stream()
+                    .map(one -> replicatedStore.present(StorageQuota.MUTE, one.key()))))
+        .filter(Objects::nonNull)
+        .sorted(Comparator.comparingLong(Row::atMillis).reversed())
+        .limit(SLICE)
+        .toList();
+  }
+
+  private Future<?> write(Author author, Consumer<List<Row>> edit) {
+    return writer.run(
+        author,
+        Quorum.MAJORITY,
+        rows -> {
+          edit.accept(rows);
+          return true;
+        });
+  }
+
+  private void writeMutes(List<SetPlan.MuteEdit> edits, Author author, List<Row> rows) {
+    edits.forEach(edit -> mutes.write(edit, author, rows));
     mutes.follow();
-    // The caller may be repeating a request that got 503, so what is unchanged must be durable too.
-    for (DeclaredSet set : plan.changes().isEmpty() ? request.sets() : List.<DeclaredSet>of()) {
-      set.expectations()
-          .forEach(one ->
-              Stream.ofNullable(replicatedStore.present(StorageQuota.EXPECTATION, one.id()))
-                  .forEach(rows::add));
-      set.mutes()
-          .forEach(one ->
-              Stream.ofNullable(replicatedStore.present(StorageQuota.MUTE, one.key()))
-                  .forEach(rows::add));
+  }
+
+  private void writeExpectations(
+      List<SetPlan.ExpectationEdit> edits, Author author, List<Row> rows) {
+    for (SetPlan.ExpectationEdit edit : edits) {
+      // The plan has checked the rights and the owner of what was there before.
+      if (!Objects.equals(edit.before(), table.all().get(edit.id()))) {
+        throw new AdminWriter.RefusedException(
+            "somebody changed "
+                + edit.id()
+                + " meanwhile, so only a part is applied; apply it again");
+      }
     }
+    edits.forEach(edit -> table.write(edit, author, rows));
+    table.onRows(rows);
   }
 
   /**

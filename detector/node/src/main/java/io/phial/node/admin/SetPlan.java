@@ -1,6 +1,7 @@
 package io.phial.node.admin;
 
 import io.phial.common.Secret;
+import io.phial.core.replication.Row;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.DeclaredExpectation;
 import io.phial.node.config.DeclaredSet;
@@ -69,7 +70,11 @@ public final class SetPlan {
    * @param pingHash null to keep the ping secret, and empty to remove it
    */
   record ExpectationEdit(
-      @Nullable Expectation before, @Nullable Expectation after, @Nullable String pingHash) {}
+      @Nullable Expectation before, @Nullable Expectation after, @Nullable String pingHash) {
+    String id() {
+      return Objects.requireNonNull(after == null ? before : after).id();
+    }
+  }
 
   /** A change of a recurring mute, which is removed if nothing comes after. */
   record MuteEdit(RecurringMute mute, RecurringMutes.@Nullable Stored after) {}
@@ -78,6 +83,10 @@ public final class SetPlan {
 
   final List<ExpectationEdit> expectationEdits = new ArrayList<>();
   final List<MuteEdit> muteEdits = new ArrayList<>();
+
+  /** What the edits would store. */
+  final List<Row.Text> facts = new ArrayList<>();
+
   private final List<Change> changes = new ArrayList<>();
   private final List<Problem> problems = new ArrayList<>();
   private final Map<String, DeclaredExpectation> newSecrets = new HashMap<>();
@@ -86,24 +95,26 @@ public final class SetPlan {
   private final Map<String, RecurringMutes.Stored> mutes;
   private int unchanged;
 
-  private SetPlan(Request request, Expectations table, RecurringMutes mutes) {
+  SetPlan(Request request, Expectations table, RecurringMutes mutes) {
     this.request = request;
     this.table = table;
     this.mutes = mutes.all();
   }
 
-  /** Makes the plan. Call it on the replicated store's loop. */
-  static SetPlan of(Request request, Expectations table, RecurringMutes mutes) {
-    SetPlan plan = new SetPlan(request, table, mutes);
+  /**
+   * Returns the small steps that make the plan. Run them in order, on the replicated store's loop.
+   */
+  List<Runnable> steps() {
+    List<Runnable> steps = new ArrayList<>();
     for (DeclaredSet set : request.sets) {
-      set.expectations().forEach(one -> plan.compare(one, set.name()));
-      set.mutes().forEach(one -> plan.compare(one, set.name()));
+      set.expectations().forEach(one -> steps.add(() -> compare(one, set.name())));
+      set.mutes().forEach(one -> steps.add(() -> compare(one, set.name())));
     }
     if (request.extent == Extent.PRUNE) {
-      plan.prune();
+      steps.add(this::prune);
     }
-    plan.checkSecretsAreFree();
-    return plan;
+    steps.add(this::checkSecretsAreFree);
+    return steps;
   }
 
   /** Returns what would change, in the order of the files, with the removals last. */
@@ -162,6 +173,7 @@ public final class SetPlan {
         require(newSecrets.put(pingHash, declared) == null, SECRET_TAKEN);
       }
       expectationEdits.add(new ExpectationEdit(before, after, pingHash));
+      facts.add(Expectations.text(after, request.author));
       changes.add(new Change(before == null ? "add" : "change", after.kind().word(), id, options));
     } catch (IllegalArgumentException e) {
       problems.add(new Problem(declared.place(), id, String.valueOf(e.getMessage())));
@@ -287,6 +299,7 @@ public final class SetPlan {
         checkOwner(owner, set);
       }
       muteEdits.add(new MuteEdit(declared, after));
+      facts.add(RecurringMutes.text(after));
       changes.add(new Change(before == null ? "add" : "change", "mute", declared.id(), options));
     } catch (IllegalArgumentException e) {
       problems.add(new Problem(declared.place(), declared.id(), String.valueOf(e.getMessage())));

@@ -100,19 +100,21 @@ public final class SettingsApplier {
     if (!turn.isComplete() || state.equals(inStepWith)) {
       return turn;
     }
-    SetPlan local = applier.plan(request(Extent.PRUNE));
-    if (local.changes().isEmpty() && local.problems().isEmpty()) {
-      inStepWith = state;
-      onPlan(local);
-    } else {
-      turn =
-          doNodesAgree
-              .get()
-              .compose(agree -> applier.apply(request(agree ? Extent.PRUNE : Extent.ADD)))
-              .map(this::onPlan)
-              // Without a majority or a disk, other problems say so. The next tick tries again.
-              .otherwiseEmpty();
-    }
+    turn =
+        applier
+            .compare(request(Extent.PRUNE))
+            .compose(local -> {
+              if (local.changes().isEmpty() && local.problems().isEmpty()) {
+                inStepWith = state;
+                return Future.succeededFuture(local);
+              }
+              return doNodesAgree
+                  .get()
+                  .compose(agree -> applier.apply(request(agree ? Extent.PRUNE : Extent.ADD)));
+            })
+            .map(this::onPlan)
+            // Without a majority or a disk, other problems say so. The next tick tries again.
+            .otherwiseEmpty();
     return turn;
   }
 

@@ -23,6 +23,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -133,6 +134,8 @@ public final class SetsApi {
               request.resume();
               if (done.failed()) {
                 answers.failed(request, done.cause());
+              } else if (done.result().body() instanceof Buffer changes) {
+                answers.send(request, 200, "application/json", changes);
               } else {
                 ExpectationsApi.send(answers, request, done.result());
               }
@@ -180,7 +183,7 @@ public final class SetsApi {
                   sets, extent, call.has("replace"), call.isDryRun, call.rights, author);
           return problems.isEmpty() ? applier.apply(request) : applier.compare(request);
         })
-        .map(plan -> outcome(call, plan, problems));
+        .compose(plan -> vertx.executeBlocking(() -> outcome(call, plan, problems), false));
   }
 
   private void check(DeclaredExpectation one, Call call, List<Problem> problems) {
@@ -245,7 +248,8 @@ public final class SetsApi {
       AdminApi.audit(
           call.request, call.rights, "applies a file, with changes: " + plan.changes().size());
     }
-    return new Outcome(200, Map.of("changes", plan.changes(), "unchanged", plan.unchanged()));
+    return new Outcome(
+        200, Json.encodeToBuffer(Map.of("changes", plan.changes(), "unchanged", plan.unchanged())));
   }
 
   private static Outcome refusal(int status, List<JsonObject> errors) {

@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
     name = "apply",
     description = {
       "Make the cluster watch what YAML files declare: jobs, probes, minimums and recurring mutes.",
-      "It changes all or nothing. 'phial export' prints such a file, and 'phial import' writes one."
+      "A file with an error changes nothing. 'phial export' prints such a file, and 'phial import' writes one."
     },
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {

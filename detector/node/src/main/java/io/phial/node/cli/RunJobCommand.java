@@ -111,7 +111,9 @@ final class RunJobCommand implements Callable<Integer> {
               builder -> scheduled(builder).listener(new Refusals()).startRun());
     } catch (RuntimeException e) {
       // The rest of a schedule without quotes would pass for the command.
-      return runUnwatched(marked.isEmpty() ? command : marked, Objects.requireNonNullElse(e.getMessage(), e.toString()));
+      return runUnwatched(
+          marked.isEmpty() ? command : marked,
+          Objects.requireNonNullElse(e.getMessage(), e.toString()));
     }
     return watch(run, isPiped);
   }

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -34,17 +35,21 @@ public record AlertAnnotations(
           "machine");
 
   private static final int LABELS_MAX = 16;
+  private static final Pattern DESCRIPTION = Pattern.compile("\\P{Cntrl}{0,200}");
+  private static final Pattern RUNBOOK = Pattern.compile("|https?://[!-~&&[^<>|`\"]]{1,492}");
+  private static final Pattern LABEL_NAME = Pattern.compile("(?!__)[A-Za-z_]\\w{0,62}");
+  private static final Pattern LABEL_VALUE = Pattern.compile("\\P{Cntrl}{1,128}");
 
   /** No annotations. */
   public static final AlertAnnotations NONE = new AlertAnnotations("", "");
 
   /** Throws {@link IllegalArgumentException} with a message for the user if a value is invalid. */
   public AlertAnnotations {
-    if (!description.matches("\\P{Cntrl}{0,200}")) {
+    if (!DESCRIPTION.matcher(description).matches()) {
       throw new IllegalArgumentException("description must be one line of at most 200 characters");
     }
     // Chats get the link as it is, so it must not be able to end their markup.
-    if (!runbook.matches("|https?://[!-~&&[^<>|`\"]]{1,492}")) {
+    if (!RUNBOOK.matcher(runbook).matches()) {
       throw new IllegalArgumentException(
           "runbook must be an http or https URL of at most 500 characters");
     } else if (!severity.isEmpty() && !SEVERITIES.contains(severity)) {
@@ -63,7 +68,7 @@ public record AlertAnnotations(
 
   /** The names are those of Prometheus' data model, which reserves two leading underscores. */
   private static void checkLabel(String name, String value) {
-    if (!name.matches("(?!__)[A-Za-z_]\\w{0,62}")) {
+    if (!LABEL_NAME.matcher(name).matches()) {
       throw new IllegalArgumentException(
           "labels must have names of letters, digits and _ that begin with a letter, was "
               + Violation.shown(name));
@@ -73,7 +78,7 @@ public record AlertAnnotations(
               + String.join(", ", OWN_LABELS)
               + "), was "
               + name);
-    } else if (!value.matches("\\P{Cntrl}{1,128}")) {
+    } else if (!LABEL_VALUE.matcher(value).matches()) {
       throw new IllegalArgumentException(
           "labels must have values of 1 to 128 characters on one line, but " + name + " has not");
     }

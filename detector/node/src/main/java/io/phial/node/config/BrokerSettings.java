@@ -103,8 +103,7 @@ public record BrokerSettings(
     if (!given.isEmpty()) {
       rules.violated(Settings.BROKER_PASSWORD_FILE, "empty when mqtt.broker.password is given");
     }
-    Secret password =
-        Secret.of(PrivateFiles.read(file).text().lines().findFirst().orElse("").strip());
+    Secret password = Secret.of(PrivateFiles.read(file).text().lines().findFirst().orElse(""));
     if (password.isEmpty() || password.bytes().length > 4096) {
       rules.unusableFile(
           Settings.BROKER_PASSWORD_FILE, "a readable text file of at most 4096 bytes");

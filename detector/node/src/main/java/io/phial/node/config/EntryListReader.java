@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * @param <T> what an entry becomes
  */
 final class EntryListReader<T> {
+  private static final Pattern LAST_BREAKS = Pattern.compile("(?<!\n)\n++\\z");
+  private static final Pattern WORD = Pattern.compile("[\\w.-]+");
+
   private record Problem(Entry entry, Place place, String text) {}
 
   private final EntrySchema<T> schema;
@@ -153,7 +157,7 @@ final class EntryListReader<T> {
       case Absent _ -> {}
       // A block of text ends with a line break.
       case Scalar one when !field.isMap() ->
-          entry.put(field, one.text().replaceFirst("\n+\\z", ""), pair.place());
+          entry.put(field, LAST_BREAKS.matcher(one.text()).replaceFirst(""), pair.place());
       case Mapping map when field.isMap() -> map.pairs().forEach(it -> addLine(entry, field, it));
       case YamlValue other -> {
         entry.isDamaged = true;
@@ -165,7 +169,7 @@ final class EntryListReader<T> {
 
   private void addLine(Entry entry, Field field, Pair pair) {
     String value = pair.value() instanceof Scalar one ? one.text() : "\n";
-    if (!(pair.key() + value).contains("\n") && pair.key().matches("[\\w.-]+")) {
+    if (!(pair.key() + value).contains("\n") && WORD.matcher(pair.key()).matches()) {
       entry.put(field, pair.key() + field.separator() + value, pair.place());
     } else if (field.isSecret() || !(pair.value() instanceof Absent)) {
       refuse(

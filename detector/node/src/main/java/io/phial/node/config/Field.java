@@ -2,7 +2,8 @@ package io.phial.node.config;
 
 import java.time.ZoneId;
 import java.util.Locale;
-import java.util.Set;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * One option of an entry, such as a job's {@code grace}. Its name is the same in files, in the API
@@ -34,7 +35,9 @@ record Field(String name, Type type, String example, String help) {
 
   /** A class of its own, so that only a file with a zone loads them. */
   private static final class Zones {
-    static final Set<String> NAMES = ZoneId.getAvailableZoneIds();
+    static final Map<String, String> BY_LOWER_CASE =
+        ZoneId.getAvailableZoneIds().stream()
+            .collect(Collectors.toMap(name -> name.toLowerCase(Locale.ROOT), name -> name));
   }
 
   boolean isMap() {
@@ -69,7 +72,7 @@ record Field(String name, Type type, String example, String help) {
       case INTEGER -> checked(text, ValueTypes.wholeNumber());
       case BOOLEAN -> checked(text, ValueTypes.truth());
       case CRON -> text.startsWith("@") ? text.toLowerCase(Locale.ROOT) : text;
-      case ZONE -> Zones.NAMES.stream().filter(text::equalsIgnoreCase).findAny().orElse(text);
+      case ZONE -> Zones.BY_LOWER_CASE.getOrDefault(text.toLowerCase(Locale.ROOT), text);
       case URL -> {
         int end = Math.max(0, text.indexOf("://"));
         yield text.substring(0, end).toLowerCase(Locale.ROOT) + text.substring(end);

@@ -1,8 +1,8 @@
 package io.phial.node.config;
 
+import io.phial.common.SavedText;
 import io.phial.common.Secret;
 import io.phial.membership.wire.KeyRing;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.FileChannel;
@@ -17,7 +17,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
-import org.yaml.snakeyaml.reader.UnicodeReader;
 
 /** Reads files with secrets, and writes files that only this user can read. All methods block. */
 public final class PrivateFiles {
@@ -113,15 +112,11 @@ public final class PrivateFiles {
     }
   }
 
-  /**
-   * Returns the content of a file, which is empty if the file is unreadable or too long. A
-   * byte-order mark chooses the encoding, and is no part of the content.
-   */
+  /** Returns the text of a file, which is empty if the file is unreadable or too long. */
   public static Secret read(String file) {
     try (InputStream in = Files.newInputStream(Path.of(file))) {
       byte[] all = in.readNBytes(SECRET_BYTES_MAX + 1);
-      var text = new UnicodeReader(new ByteArrayInputStream(all));
-      return Secret.of(all.length > SECRET_BYTES_MAX ? "" : text.readAllAsString());
+      return Secret.of(all.length > SECRET_BYTES_MAX ? "" : SavedText.decode(all));
     } catch (IOException | InvalidPathException e) {
       return Secret.of("");
     }

@@ -441,7 +441,7 @@ paths:
       tags: [clients]
       summary: Store the expectations and recurring mutes of a file
       description: >-
-        It changes all or nothing. Each entry needs the `expect` right for its id, and a new or changed probe
+        A file with an error changes nothing. After a 503, send it again. Each entry needs the `expect` right for its id, and a new or changed probe
         also the `probe` right. It makes no ping URLs. Give a job a `secret`, or ask for one with `new-url`.
       parameters: &applyParameters
         - name: set

@@ -158,4 +158,27 @@ class SetApplierTest {
       assertThat(window.until()).isGreaterThan(millis);
     });
   }
+
+  @Test
+  void shouldWriteALargeFileInSlicesAndStopAtWhatSomebodyChangesMeanwhile() {
+    String ids = IntStream.range(0, 1_000).mapToObj(i -> "c" + i).collect(Collectors.joining(", "));
+    var request =
+        new SetPlan.Request(
+            SetsFixture.read("expectations: [" + ids + "]"),
+            SetPlan.Extent.CHANGE,
+            false,
+            false,
+            Rights.ALL,
+            ADA);
+    var applied = sets.applier.apply(request);
+    while (sets.table.all().isEmpty()) {
+      sets.stores.pass(1);
+    }
+    assertThat(sets.table.all()).hasSizeLessThan(1_000);
+    byHand("c999", Map.of("min", "3"));
+    sets.stores.pass(10_000);
+
+    assertThat(applied.cause()).hasMessageContaining("somebody changed c999");
+    assertThat(sets.table.find("c999").min()).isEqualTo(3);
+  }
 }
