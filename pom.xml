@@ -63,7 +63,7 @@
     <!-- japicmp compares the libraries with this release. The first one to be published can only be compared with itself. -->
     <previous.version>0.3.0</previous.version>
 
-    <!-- Main libraries. docs/decisions.md explains the choices. -->
+    <!-- Main libraries. docs/contributing/decisions.md explains the choices. -->
     <!-- The latest version that we could get of all its modules. -->
     <vertx.version>5.2.3</vertx.version>
     <!-- Never below 5.7.0: earlier community releases have an unpatched remote vulnerability. -->
@@ -788,7 +788,7 @@
   </build>
 
   <profiles>
-    <!-- Fills target/release. See RELEASING.md. -->
+    <!-- Fills target/release. See docs/contributing/releasing.md. -->
     <profile>
       <id>release</id>
       <modules>

@@ -1,4 +1,4 @@
-# The cluster that CONTRIBUTING.md describes for the Kubernetes tests.
+# The cluster that docs/contributing/testing.md describes for the Kubernetes tests.
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 featureGates:

@@ -1,4 +1,4 @@
-# Makes a draft release from a tag. A maintainer publishes it; see RELEASING.md.
+# Makes a draft release from a tag. A maintainer publishes it; see docs/contributing/releasing.md.
 name: Release
 
 on:

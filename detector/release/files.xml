@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Collects the files of a release in target/release. RELEASING.md lists them. -->
+<!-- Collects the files of a release in target/release. docs/contributing/releasing.md lists them. -->
 <project default="checksums">
   <property name="root" location="../.."/>
   <property name="out" location="${root}/target/release"/>

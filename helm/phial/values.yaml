@@ -189,7 +189,7 @@ probes:
   # A frozen node still accepts connections. It must leave the Services before the grace of its agents ends.
   readiness: {periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 2}
 
-# Takes the pods of a machine without power or network out of their Services: see docs/guides/dark-machines.md.
+# Takes the pods of a machine without power or network out of their Services: see docs/guides/lost-machines.md.
 # It adds an agent to each machine, and gives the nodes rights in the whole cluster.
 darkMachines:
   enabled: false

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -21,24 +22,73 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Checks the form of the documentation. */
 class PagesTest {
   private static final Pattern LINK = Pattern.compile("]\\((?!https?:)([^)#]*)(?:#([^)]+))?\\)");
+  private static final Path CONTRIBUTORS = Path.of("../docs/contributing");
+  private static final Path FIGURES = Path.of("../docs/performance.md");
+
+  /** Ways to name a random seed, a commit or an earlier run. The library's seeds are addresses. */
+  private static final Pattern NOTEBOOK =
+      Pattern.compile(
+          "(?i)--seeds?\\b|\\bseeds? `?\\d+\\b(?!\\.\\d)"
+              + "|\\b(?=[0-9a-f]*[a-f])(?=[0-9a-f]*\\d)([0-9a-f]{7,12}|[0-9a-f]{40})\\b"
+              + "|\\b(earlier|previous) (test|measurement)|\\b(earlier|previous|one) runs? took"
+              + "|\\bin (an earlier|a previous) run\\b|\\bnot traced\\b");
 
   static List<Path> pages() throws IOException {
-    try (Stream<Path> files = Files.walk(Path.of("../docs"))) {
-      return files.filter(file -> file.toString().endsWith(".md")).toList();
+    try (Stream<Path> files = Files.walk(Path.of("../docs"));
+        Stream<Path> root = Files.list(Path.of(".."))) {
+      return Stream.of(files, root, Stream.of(Path.of("../helm/README.md")))
+          .flatMap(paths -> paths)
+          .filter(file -> file.toString().endsWith(".md"))
+          .toList();
+    }
+  }
+
+  static List<Path> manual() throws IOException {
+    return pages().stream().filter(page -> !page.startsWith(CONTRIBUTORS)).toList();
+  }
+
+  @ParameterizedTest
+  @MethodSource("manual")
+  void shouldNameNoSeedCommitOrEarlierRun(Path page) throws IOException {
+    // The blocks that show a protocol's bytes have hexadecimal numbers of their own.
+    String text = Files.readString(page).replaceAll("(?ms)^```\\n(?=HELLO |POST |retry: ).*?^```$", "");
+    if (page.equals(FIGURES)) {
+      text = text.replaceFirst("(?m)^- \\*\\*Commit:.*", "");
+    }
+    assertThat(NOTEBOOK.matcher(text).results().map(MatchResult::group)).as("%s", page).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "(seed 530455)",
+        "check --seed 5",
+        "Commit `6287a594` had",
+        "an earlier run took 0.60 s",
+        "measured in an earlier run"
+      })
+  void shouldRecogniseAnAccountOfATest(String text) {
+    assertThat(text).containsPattern(NOTEBOOK);
+  }
+
+  @Test
+  void shouldNameNoTestClassInTheManual() throws IOException {
+    List<String> tests =
+        sources().stream()
+            .filter(file -> file.toString().matches(".*(/src/test/.*(Test|IT)|Claims)\\.java"))
+            .map(file -> file.getFileName().toString().replace(".java", ""))
+            .filter(name -> !name.equals("Claims"))
+            .toList();
+    assertThat(tests).contains(getClass().getSimpleName());
+    for (Path page : manual()) {
+      // Readers of the harness's guide write tests of their own.
+      String text = Files.readString(page).replaceAll("(?s)```java.*?```", "");
+      assertThat(Stream.of(text.split("\\W+", -1)).filter(tests::contains)).as("%s", page).isEmpty();
     }
   }
 
   @ParameterizedTest
   @MethodSource("pages")
-  @ValueSource(
-      strings = {
-        "../README.md",
-        "../CONTRIBUTING.md",
-        "../helm/README.md",
-        "../SECURITY.md",
-        "../RELEASING.md",
-        "../CHANGELOG.md"
-      })
   void shouldHaveNoBrokenLink(Path page) throws IOException {
     Matcher link = LINK.matcher(Files.readString(page));
     while (link.find()) {
@@ -64,28 +114,20 @@ class PagesTest {
   }
 
   @Test
-  void shouldListEveryPageInTheIndex() throws IOException {
+  void shouldListEveryPageInItsIndex() throws IOException {
     Path index = Path.of("../docs/README.md");
-    assertThat(
-            LINK.matcher(Files.readString(index))
-                .results()
-                .map(link -> index.resolveSibling(link.group(1))))
-        .containsAll(pages().stream().filter(page -> !page.equals(index)).toList());
+    List<Path> forUsers = links(index);
+    List<Path> forContributors = links(Path.of("../CONTRIBUTING.md"));
+    assertThat(pages())
+        .filteredOn(page -> page.startsWith("../docs") && !page.equals(index))
+        .allSatisfy(page ->
+            assertThat(page.startsWith(CONTRIBUTORS) ? forContributors : forUsers).contains(page));
   }
 
   @Test
   void shouldNameOnlyCodeThatExistsInTheArchitecture() throws IOException {
-    List<Path> sources = new ArrayList<>();
-    try (Stream<Path> modules = Files.list(Path.of("../detector"))) {
-      for (Path module : Stream.concat(modules, Stream.of(Path.of("."))).toList()) {
-        if (Files.exists(module.resolve("src"))) {
-          try (Stream<Path> files = Files.walk(module.resolve("src"))) {
-            files.forEach(sources::add);
-          }
-        }
-      }
-    }
-    String page = Files.readString(Path.of("../docs/architecture.md"));
+    List<Path> sources = sources();
+    String page = Files.readString(Path.of("../docs/contributing/architecture.md"));
     assertThat(Pattern.compile("`([A-Z][a-z]\\w*)\\.?(\\w*)`").matcher(page).results())
         .isNotEmpty()
         .allSatisfy(name ->
@@ -93,6 +135,27 @@ class PagesTest {
                 .as(name.group())
                 .filteredOn(file -> file.endsWith(name.group(1) + ".java"))
                 .anySatisfy(file -> assertThat(file).content(UTF_8).contains(name.group(2))));
+  }
+
+  private static List<Path> links(Path page) throws IOException {
+    return LINK.matcher(Files.readString(page))
+        .results()
+        .map(link -> page.resolveSibling(link.group(1)))
+        .toList();
+  }
+
+  private static List<Path> sources() throws IOException {
+    List<Path> sources = new ArrayList<>();
+    for (String parent : List.of("..", "../detector", "../chaos-tests")) {
+      try (Stream<Path> modules = Files.list(Path.of(parent))) {
+        for (Path module : modules.filter(it -> Files.exists(it.resolve("src"))).toList()) {
+          try (Stream<Path> files = Files.walk(module.resolve("src"))) {
+            files.forEach(sources::add);
+          }
+        }
+      }
+    }
+    return sources;
   }
 
   private static List<String> anchors(Path page) throws IOException {

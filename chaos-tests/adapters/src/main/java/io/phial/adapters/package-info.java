@@ -1,6 +1,6 @@
 /**
  * Runs one member of another library's cluster and prints its verdicts. Must not import other Phial
- * modules. See {@code docs/comparison.md}.
+ * modules. See {@code docs/contributing/benchmarks.md}.
  */
 @NullMarked
 package io.phial.adapters;

@@ -14,7 +14,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that plays its story by the failover rules of {@code docs/reference/protocol.md}, and
+ * A client that plays its story by the failover rules of {@code docs/reference/udp.md}, and
  * records what it really did. It waits for one answer at a time.
  */
 final class ScriptedClient {

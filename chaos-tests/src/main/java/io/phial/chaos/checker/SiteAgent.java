@@ -9,7 +9,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * Checks a {@link Site} from the inside, by "Results of checks" in {@code
- * docs/reference/protocol.md}. It beats through a few failures, and reports the fourth in a row.
+ * docs/reference/clients.md}. It beats through a few failures, and reports the fourth in a row.
  */
 final class SiteAgent {
   /** The agent of a site that never fails uses datagrams, of which this share is lost. */

@@ -20,7 +20,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs the checker on simulated and on real nodes. docs/checker.md explains its rules. */
+/** Runs the checker on simulated and on real nodes. docs/contributing/checker.md explains its rules. */
 @ClaimSuite
 @Tag("promises")
 final class PromiseClaims {
@@ -95,8 +95,8 @@ final class PromiseClaims {
   private static void publish(Claims claims, FindingsByPromise found, String where) {
     List<String> texts =
         List.of(
-            "one deadline: deaths told late or never",
-            "one memory: acknowledged changes lost or undone",
+            "detection: deaths told late or never",
+            "durability: acknowledged changes lost or undone",
             "other findings of the checker");
     List<Long> counts = List.of(found.deadline(), found.durability(), found.other());
     for (int i = 0; i < texts.size(); i++) {

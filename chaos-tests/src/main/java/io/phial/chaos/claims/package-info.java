@@ -1,5 +1,5 @@
 /**
- * Measures the claims of {@code docs/claims.md} that need real processes or the checker. Those of
+ * Measures the claims of {@code docs/contributing/claims.md} that need real processes or the checker. Those of
  * the benchmarks and the simulator are beside their code.
  */
 @org.jspecify.annotations.NullMarked

@@ -66,7 +66,7 @@ sealed interface DetectorUnderTest {
     }
   }
 
-  /** Any program that follows the adapter protocol of {@code docs/comparison.md}. */
+  /** Any program that follows the adapter protocol of {@code docs/contributing/benchmarks.md}. */
   record Adapter(List<String> command) implements DetectorUnderTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String SUPERVISOR =

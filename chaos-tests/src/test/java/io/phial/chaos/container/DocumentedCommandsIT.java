@@ -65,7 +65,7 @@ class DocumentedCommandsIT {
           .filter(page -> !page.equals(KUBERNETES) && !page.equals(ACCESS))
           .filter(page -> !page.equals(KeycloakGuideIT.PAGE) && !page.endsWith("spring-boot.md"))
           // These have no shell commands.
-          .filter(page -> !page.matches(".*/(dark-machines|ejection|membership|workloads).md"))
+          .filter(page -> !page.matches(".*/(ejection|lost-machines|membership|workloads).md"))
           .filter(page -> page.contains(System.getProperty("phial.docs.page", "")))
           .toList();
     }
@@ -191,6 +191,12 @@ class DocumentedCommandsIT {
             "nginx",
             "tinyproxy")) {
       if (script.contains(tool + " ")) {
+        assumeTrue(succeeds("command -v " + tool), "needs " + tool);
+      }
+    }
+    // These two are also ordinary words, so they count only at the start of a line.
+    for (String tool : List.of("go", "node")) {
+      if (script.contains("\n" + tool + " ")) {
         assumeTrue(succeeds("command -v " + tool), "needs " + tool);
       }
     }

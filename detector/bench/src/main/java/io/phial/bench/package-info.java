@@ -1,3 +1,3 @@
-/** JMH benchmarks of the per-beat code paths. See {@code docs/benchmarks.md}. */
+/** JMH benchmarks of the per-beat code paths. See {@code docs/performance.md}. */
 @org.jspecify.annotations.NullMarked
 package io.phial.bench;

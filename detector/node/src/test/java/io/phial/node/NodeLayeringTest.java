@@ -30,7 +30,7 @@ class NodeLayeringTest {
             .importPackages("io.phial.node");
   }
 
-  /** The order of {@code docs/architecture.md}: a package uses only those after it. */
+  /** The order of {@code docs/contributing/architecture.md}: a package uses only those after it. */
   @Test
   void shouldPointOneWay() {
     List<String> above = new ArrayList<>(List.of("io.phial.node.cli.."));

@@ -10,7 +10,7 @@ import java.util.HexFormat;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Checks the worked example in docs/reference/protocol.md against the code. */
+/** Checks the worked example in docs/reference/udp.md against the code. */
 class ProtocolDocumentTest {
   private static final HexFormat HEX = HexFormat.of();
   private static final int SESSION = 0x12345678;
@@ -22,7 +22,7 @@ class ProtocolDocumentTest {
 
   @BeforeEach
   void read() throws IOException {
-    document = Files.readString(Path.of("..", "..", "docs", "reference", "protocol.md"));
+    document = Files.readString(Path.of("..", "..", "docs", "reference", "udp.md"));
   }
 
   @Test

@@ -36,7 +36,7 @@ public record Frozen(Map<String, String> examples) {
               + examples.get(name)
               + ", was "
               + value
-              + "; see docs/compatibility.md");
+              + "; see docs/contributing/testing.md");
     }
   }
 

@@ -39,7 +39,7 @@ final class IdleClaims {
           3,
           "%",
           100 * Collections.max(shares));
-      // Hazelcast alone sends 1.4 kB/s with frequent heartbeats; see docs/comparison.md.
+      // Hazelcast alone sends 1.4 kB/s with frequent heartbeats; see docs/performance.md.
       claims.atMost("an idle node's traffic", 2_500, "B/s", bytes / window.toSeconds());
     }
   }

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
     description = {
       "Compares all detectors on the same generated or recorded beats.",
       "Reports detection time, mistakes and query accuracy for many thresholds.",
-      "Progress goes to standard error. docs/qos.md describes the traces and the file format."
+      "Progress goes to standard error. docs/contributing/accuracy.md describes the traces and the file format."
     },
     exitCodeListHeading = "Exit codes:%n",
     exitCodeList = {"0:done", "2:bad usage, or the recorded trace cannot be read"})

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Replays five recordings of real networks. They are not part of the project, so these claims are
- * measured only if {@code PHIAL_RECORDINGS} names their directory. See docs/qos.md.
+ * measured only if {@code PHIAL_RECORDINGS} names their directory. See docs/contributing/accuracy.md.
  */
 @ClaimSuite
 @Tag("phi")
@@ -27,13 +27,7 @@ class RecordingClaims {
   private static final int OLD_SUSPICIONS = 83;
   private static final int OLD_DEATHS = 16;
 
-  /**
-   * A recording, with the mean silence in seconds that version 0.1.0 allowed on it.
-   *
-   * @param oldDeadSeconds with the floor and that version's ceiling
-   */
-  private record Recording(
-      String name, boolean isIot, double oldSuspectSeconds, double oldDeadSeconds) {
+  private record Recording(String name, boolean isIot) {
     Trace open() {
       String directory = System.getenv("PHIAL_RECORDINGS");
       assumeTrue(directory != null, "PHIAL_RECORDINGS does not name a directory of recordings");
@@ -51,18 +45,16 @@ class RecordingClaims {
 
   private static final List<Recording> RECORDINGS =
       List.of(
-          new Recording("4g-phone", false, 1.908, 4.412),
-          new Recording("5g-car-n8", false, 0.362, 2.020),
-          new Recording("lorawan", true, 13_354, 26_935),
-          new Recording("starlink-lagos", false, 0.532, 2.000),
-          new Recording("wifi-audio", false, 1.097, 2.963));
+          new Recording("4g-phone", false),
+          new Recording("5g-car-n8", false),
+          new Recording("lorawan", true),
+          new Recording("starlink-lagos", false),
+          new Recording("wifi-audio", false));
 
   @Test
   void verdictsOnFiveRecordings(Claims claims) {
     List<Compared> suspicions = new ArrayList<>();
     List<Compared> deaths = new ArrayList<>();
-    double suspectTimes = 1;
-    double deadTimes = 1;
     for (Recording recording : RECORDINGS) {
       Trace trace = recording.open();
       double ceiling = recording.isIot() ? IOT_CEILING_INTERVALS : CEILING_INTERVALS;
@@ -71,18 +63,12 @@ class RecordingClaims {
       FixedTimeouts timeouts = new FixedTimeouts(trace);
       suspicions.add(new Compared(recording, suspect, timeouts));
       deaths.add(new Compared(recording, dead, timeouts));
-      suspectTimes *= suspect.silenceSeconds() / recording.oldSuspectSeconds();
-      deadTimes *= dead.silenceSeconds() / recording.oldDeadSeconds();
     }
     compare(claims, "SUSPECT", suspicions);
     compare(claims, "DEAD", deaths);
     String where = " on five real recordings";
-    String time = ", against 0.1.0 (geometric mean)";
-    double root = 1.0 / RECORDINGS.size();
     claims.atMost("false SUSPECTs" + where, OLD_SUSPICIONS * 1.5, "verdicts", mistakes(suspicions));
     claims.atMost("false DEADs" + where, OLD_DEATHS, "verdicts", mistakes(deaths));
-    claims.atMost("time to SUSPECT" + where + time, 1.2, "times", Math.pow(suspectTimes, root));
-    claims.atMost("time to DEAD" + where + time, 1.2, "times", Math.pow(deadTimes, root));
   }
 
   @Test

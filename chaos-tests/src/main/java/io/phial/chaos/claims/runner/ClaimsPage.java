@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** {@code docs/claims.md}. Each area has a section, which says how it was measured. */
+/** {@code docs/contributing/claims.md}. Each area has a section, which says how it was measured. */
 final class ClaimsPage {
   private static final Pattern SECTION = Pattern.compile("(?ms)^### (\\S+)$(.*?)(?=^#|\\z)");
   private static final String COLUMNS = "|claim|bound|measured|holds|\n|---|---|---|---|\n";
@@ -22,10 +22,10 @@ final class ClaimsPage {
 
 For readers who want to check Phial's claims against measurements. Do not edit this page; this command writes it:
 
-    java -jar chaos-tests/target/phial-chaos.jar prove --seed 1 --docs docs/claims.md
+    java -jar chaos-tests/target/phial-chaos.jar prove --seed 1 --docs docs/contributing/claims.md
 
 Add `correctness`, `capacity` or the name of a section to measure only that. The other sections stay, and each names its own commit.
-The [recordings](qos.md) need `PHIAL_RECORDINGS`.
+The [recordings](accuracy.md) need `PHIAL_RECORDINGS`.
 
 Of several measurements, the worst counts. Clusters have three nodes unless stated. All nodes and clients share one machine.
 """;

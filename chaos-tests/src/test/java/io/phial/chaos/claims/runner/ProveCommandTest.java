@@ -139,7 +139,7 @@ class ProveCommandTest {
       assertThat(prove(new ProveCommand(), "--list " + part)).isZero();
       out.toString().lines().forEach(line -> parts.put(line.split(" ", 2)[0], part));
     }
-    String page = Files.readString(Path.of("../docs/claims.md"));
+    String page = Files.readString(Path.of("../docs/contributing/claims.md"));
     assertThat(page).isEqualTo(ClaimsPage.of(page, Map.of(), parts));
   }
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the Python client from docs/reference/protocol.md unmodified. */
+/** Runs the Python client from docs/reference/udp.md unmodified. */
 @Timeout(60)
 class PythonClientTest {
   @TempDir Path directory;
@@ -23,7 +23,7 @@ class PythonClientTest {
   @Test
   void shouldRunTheClientOfTheDocument() throws Exception {
     assumeTrue(isPythonThere(), "no python3 on the path");
-    String document = Files.readString(Path.of("..", "..", "docs", "reference", "protocol.md"));
+    String document = Files.readString(Path.of("..", "..", "docs", "reference", "udp.md"));
     String code = document.split("```python\n", -1)[1].split("```", -1)[0];
     Path script = Files.writeString(directory.resolve("client.py"), code);
     Vertx vertx = Vertx.vertx();

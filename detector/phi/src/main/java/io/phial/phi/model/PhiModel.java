@@ -17,7 +17,7 @@ import java.nio.ByteBuffer;
  * </pre>
  *
  * <p>Phi is 0 for one interval, and joins the first line half an interval later. It is an estimate:
- * docs/qos.md says how often live senders reach each value. {@link SilenceLimits} has the floor and
+ * docs/contributing/accuracy.md says how often live senders reach each value. {@link SilenceLimits} has the floor and
  * the ceiling, which the caller applies.
  *
  * <p>Times are nanoseconds on any monotonic clock, compared by subtraction. For every history:
@@ -45,7 +45,7 @@ public final class PhiModel {
   // Caps deadlines at 73 years, for any threshold and interval.
   private static final long SILENCE_NANOS_MAX = Long.MAX_VALUE / 4;
 
-  // The following constants were fitted to the recordings of docs/qos.md.
+  // The following constants were fitted to the recordings of docs/contributing/accuracy.md.
   /** The loss rate averages over so many beats, and a stall fades to 1/e in as many. */
   private static final int WINDOW_BEATS = 500;
 

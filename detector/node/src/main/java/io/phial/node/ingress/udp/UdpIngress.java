@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Receives beats over UDP, in the format described in {@code docs/reference/protocol.md}. Each
+ * Receives beats over UDP, in the format described in {@code docs/reference/udp.md}. Each
  * event loop has its own socket if the platform lets sockets share a port. Otherwise there is one
  * socket.
  *
