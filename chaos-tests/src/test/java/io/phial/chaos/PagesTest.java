@@ -51,7 +51,8 @@ class PagesTest {
   @MethodSource("manual")
   void shouldNameNoSeedCommitOrEarlierRun(Path page) throws IOException {
     // The blocks that show a protocol's bytes have hexadecimal numbers of their own.
-    String text = Files.readString(page).replaceAll("(?ms)^```\\n(?=HELLO |POST |retry: ).*?^```$", "");
+    String text =
+        Files.readString(page).replaceAll("(?ms)^```\\n(?=HELLO |POST |retry: ).*?^```$", "");
     if (page.equals(FIGURES)) {
       text = text.replaceFirst("(?m)^- \\*\\*Commit:.*", "");
     }
@@ -81,9 +82,11 @@ class PagesTest {
             .toList();
     assertThat(tests).contains(getClass().getSimpleName());
     for (Path page : manual()) {
-      // Readers of the harness's guide write tests of their own.
-      String text = Files.readString(page).replaceAll("(?s)```java.*?```", "");
-      assertThat(Stream.of(text.split("\\W+", -1)).filter(tests::contains)).as("%s", page).isEmpty();
+      // Readers of the harness's guide write and save tests of their own.
+      String text = Files.readString(page).replaceAll("(?s)```java.*?```|`src/test/java/\\w+", "");
+      assertThat(Stream.of(text.split("\\W+", -1)).filter(tests::contains))
+          .as("%s", page)
+          .isEmpty();
     }
   }
 

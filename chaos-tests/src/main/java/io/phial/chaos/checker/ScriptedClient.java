@@ -14,8 +14,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that plays its story by the failover rules of {@code docs/reference/udp.md}, and
- * records what it really did. It waits for one answer at a time.
+ * A client that plays its story by the failover rules of {@code docs/reference/udp.md}, and records
+ * what it really did. It waits for one answer at a time.
  */
 final class ScriptedClient {
   /** How long a client repeats a durable report. */

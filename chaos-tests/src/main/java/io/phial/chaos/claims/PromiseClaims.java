@@ -20,7 +20,9 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs the checker on simulated and on real nodes. docs/contributing/checker.md explains its rules. */
+/**
+ * Runs the checker on simulated and on real nodes. docs/contributing/checker.md explains its rules.
+ */
 @ClaimSuite
 @Tag("promises")
 final class PromiseClaims {

@@ -86,7 +86,8 @@ public final class CompareCommand implements Callable<Integer> {
   @Option(
       names = "--adapter",
       paramLabel = "NAME=COMMAND",
-      description = "Adds a detector. The shell runs the command; see docs/contributing/benchmarks.md.")
+      description =
+          "Adds a detector. The shell runs the command; see docs/contributing/benchmarks.md.")
   private Map<String, String> adapters = new LinkedHashMap<>();
 
   @Option(

@@ -6,7 +6,10 @@ import io.phial.membership.Membership;
 import io.phial.membership.MembershipOptions;
 import java.util.List;
 
-/** The adapter of {@code phial-membership} at its defaults. See {@code docs/contributing/benchmarks.md}. */
+/**
+ * The adapter of {@code phial-membership} at its defaults. See {@code
+ * docs/contributing/benchmarks.md}.
+ */
 public final class LibraryMember {
   /** It is no secret, so run this only in namespaces or on loopback. */
   public static final String KEY = "only for a comparison";

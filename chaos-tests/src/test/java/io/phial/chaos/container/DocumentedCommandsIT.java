@@ -66,7 +66,7 @@ class DocumentedCommandsIT {
           .filter(page -> !page.equals(KeycloakGuideIT.PAGE) && !page.endsWith("spring-boot.md"))
           // These have no shell commands.
           .filter(page -> !page.matches(".*/(ejection|lost-machines|membership|workloads).md"))
-          .filter(page -> page.contains(System.getProperty("phial.docs.page", "")))
+          .filter(Pattern.compile(System.getProperty("phial.docs.page", "")).asPredicate())
           .toList();
     }
   }

@@ -26,7 +26,8 @@ import java.util.stream.Stream;
 
 /**
  * A disposable Kubernetes cluster, with Phial in the namespace phial and programs in shop. Both are
- * at the restricted Pod Security level. docs/contributing/testing.md explains the system properties.
+ * at the restricted Pod Security level. docs/contributing/testing.md explains the system
+ * properties.
  */
 final class TestCluster {
   static final String CHART = Path.of("../helm/phial").toAbsolutePath().normalize().toString();

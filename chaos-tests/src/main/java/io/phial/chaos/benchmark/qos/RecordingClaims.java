@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Replays five recordings of real networks. They are not part of the project, so these claims are
- * measured only if {@code PHIAL_RECORDINGS} names their directory. See docs/contributing/accuracy.md.
+ * measured only if {@code PHIAL_RECORDINGS} names their directory. See
+ * docs/contributing/accuracy.md.
  */
 @ClaimSuite
 @Tag("phi")

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Compares the event loop's processor time per datagram for {@link NativeDatagramPort} and {@link
- * NettyDatagramPort}, in alternating rounds. Runs only when asked for by name; docs/contributing/decisions.md
- * has the command and the results.
+ * NettyDatagramPort}, in alternating rounds. Runs only when asked for by name;
+ * docs/contributing/decisions.md has the command and the results.
  */
 class DatagramPortBenchmark {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();

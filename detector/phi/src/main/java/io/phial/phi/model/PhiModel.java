@@ -17,8 +17,8 @@ import java.nio.ByteBuffer;
  * </pre>
  *
  * <p>Phi is 0 for one interval, and joins the first line half an interval later. It is an estimate:
- * docs/contributing/accuracy.md says how often live senders reach each value. {@link SilenceLimits} has the floor and
- * the ceiling, which the caller applies.
+ * docs/contributing/accuracy.md says how often live senders reach each value. {@link SilenceLimits}
+ * has the floor and the ceiling, which the caller applies.
  *
  * <p>Times are nanoseconds on any monotonic clock, compared by subtraction. For every history:
  *

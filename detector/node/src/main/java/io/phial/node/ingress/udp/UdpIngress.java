@@ -21,9 +21,8 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Receives beats over UDP, in the format described in {@code docs/reference/udp.md}. Each
- * event loop has its own socket if the platform lets sockets share a port. Otherwise there is one
- * socket.
+ * Receives beats over UDP, in the format described in {@code docs/reference/udp.md}. Each event
+ * loop has its own socket if the platform lets sockets share a port. Otherwise there is one socket.
  *
  * <p>Keys are derived from the secret. The only per-client state is a cache of tickets under access
  * control. Malformed datagrams and invalid MACs get no ack, and no reply is longer than its
