@@ -7,10 +7,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Checks the worked example in docs/reference/udp.md against the code. */
+/** Checks the examples and limits of the protocols in docs/reference against the code. */
 class ProtocolDocumentTest {
   private static final HexFormat HEX = HexFormat.of();
   private static final int SESSION = 0x12345678;
@@ -22,7 +23,9 @@ class ProtocolDocumentTest {
 
   @BeforeEach
   void read() throws IOException {
-    document = Files.readString(Path.of("..", "..", "docs", "reference", "udp.md"));
+    for (String page : List.of("udp.md", "protocol.md", "clients.md")) {
+      document += Files.readString(Path.of("..", "..", "docs", "reference", page));
+    }
   }
 
   @Test
