@@ -126,6 +126,7 @@ public final class Main {
     commands.put("expect", ExpectCommand::new);
     commands.put("apply", ApplyCommand::new);
     commands.put("export", ExportCommand::new);
+    commands.put("import", () -> new ImportCommand(environment));
     commands.put("forget", ForgetCommand::new);
     commands.put("mute", MuteCommand::new);
     commands.put("history", HistoryCommand::new);

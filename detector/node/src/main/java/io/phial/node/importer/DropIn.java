@@ -1,0 +1,83 @@
+package io.phial.node.importer;
+
+import io.phial.common.Secret;
+import io.phial.node.importer.ImportResult.OutputFile;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The files that make a timer's service call its ping URL. The URL is in a file of its own, because
+ * every user can read a unit's settings.
+ *
+ * @param service null if its file is unknown
+ */
+record DropIn(String serviceName, @Nullable Unit service, ImportOptions options) {
+  /** Returns whether its sandbox keeps even a command with full privileges from the network. */
+  boolean isIsolated() {
+    return service != null
+        && (service.isTrue("Service.PrivateNetwork")
+            || !service.value("Service.IPAddressDeny").isEmpty()
+            || !service.value("Service.NetworkNamespacePath").isEmpty());
+  }
+
+  List<OutputFile> files(String id, Secret secret) {
+    // Two timers may start one service, so each job has its own names.
+    String name = "phial-" + id.substring(id.lastIndexOf('/') + 1);
+    String variable = name.toUpperCase(Locale.ROOT).replaceAll("\\W", "_") + "_URL";
+    String path = serviceName + ".d/" + name;
+    String url = "${" + variable + "}";
+    // %E is /etc for the system, and ~/.config for a user.
+    String environment =
+        "EnvironmentFile=-%E/systemd/system/"
+            + path
+            + ".env\nEnvironmentFile=-%E/systemd/user/"
+            + path
+            + ".env\n";
+    String title = "# Reports each run to Phial as " + id + ".\n";
+    List<OutputFile> files = new ArrayList<>();
+    if (isIsolated()) {
+      String hooks =
+          "OnSuccess=" + name + "-success.service\nOnFailure=" + name + "-failure.service\n";
+      files.add(unit(path + ".conf", title + "[Unit]\n" + hooks));
+      String head = title + "[Service]\nType=oneshot\n" + environment + "ExecStart=";
+      files.add(unit(name + "-success.service", head + curl(10, 4, url + "?")));
+      files.add(unit(name + "-failure.service", head + curl(10, 4, url + "/fail?")));
+    } else {
+      String code = acceptsOtherExitCodes() ? "" : "/${EXIT_STATUS}";
+      // The minus keeps a failed report from failing the run. The plus lifts the sandbox.
+      String start = "ExecStartPre=-+" + curl(5, 2, url + "/start?");
+      String end = "ExecStopPost=-+" + curl(10, 4, url + code + "?status=${SERVICE_RESULT}&");
+      files.add(unit(path + ".conf", title + "[Service]\n" + environment + start + end));
+    }
+    String assignment = variable + "=" + options.pingBase() + secret.text() + "\n";
+    files.add(new OutputFile(ImportResult.SYSTEMD + path + ".env", assignment, true));
+    return files;
+  }
+
+  private boolean acceptsOtherExitCodes() {
+    return service == null
+        || !service.value("Service.SuccessExitStatus").isEmpty()
+        || service.value("Service.ExecStart").matches("[@:+!]*-.*");
+  }
+
+  private String curl(int seconds, int retries, String url) {
+    String trust =
+        options.caFile().isEmpty()
+            ? ""
+            : " --cacert \"" + options.caFile().replace("%", "%%").replace("$", "$$") + "\"";
+    return "curl -fsS -m "
+        + seconds
+        + " --retry "
+        + retries
+        + trust
+        + " -o /dev/null -X POST "
+        + url
+        + "rid=${INVOCATION_ID}\n";
+  }
+
+  private static OutputFile unit(String path, String text) {
+    return new OutputFile(ImportResult.SYSTEMD + path, text, false);
+  }
+}
