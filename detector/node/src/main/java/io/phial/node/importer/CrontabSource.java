@@ -139,7 +139,7 @@ final class CrontabSource {
           "it already reports to a ping URL; 'phial export' prints that job's entry");
     }
     String fingerprint = line.times() + " " + line.user() + " " + line.command() + line.input();
-    var draft = new Draft(file.line(index), name, options.localJobId(name), fingerprint);
+    var draft = new Draft(file.line(index), name, options.localJobId(name), fingerprint.strip());
     schedule(draft, line.times());
     Map<String, String> above = Map.copyOf(variables);
     String longest = RunWrapper.wrap(line, draft.wantedId + LONGEST_SUFFIX, above, options);

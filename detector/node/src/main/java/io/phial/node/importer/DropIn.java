@@ -5,6 +5,7 @@ import io.phial.node.importer.ImportResult.OutputFile;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,12 +15,26 @@ import org.jspecify.annotations.Nullable;
  * @param service null if its file is unknown
  */
 record DropIn(String serviceName, @Nullable Unit service, ImportOptions options) {
-  /** Returns whether its sandbox keeps even a command with full privileges from the network. */
+  /**
+   * Returns whether its sandbox may keep curl from the node. The prefix {@code +} is no way out: it
+   * leaves the network as it is, and would run curl as root with the service's variables.
+   */
   boolean isIsolated() {
-    return service != null
-        && (service.isTrue("Service.PrivateNetwork")
-            || !service.value("Service.IPAddressDeny").isEmpty()
-            || !service.value("Service.NetworkNamespacePath").isEmpty());
+    if (service == null) {
+      return false;
+    }
+    String families = service.value("Service.RestrictAddressFamilies");
+    boolean lacksInternet =
+        !families.isEmpty() && families.startsWith("~") == families.contains("AF_INET");
+    return lacksInternet
+        || service.isTrue("Service.PrivateNetwork")
+        || Stream.of(
+                "IPAddressDeny",
+                "NetworkNamespacePath",
+                "RootDirectory",
+                "RootImage",
+                "NoExecPaths")
+            .anyMatch(key -> !service.value("Service." + key).isEmpty());
   }
 
   List<OutputFile> files(String id, Secret secret) {
@@ -46,9 +61,9 @@ record DropIn(String serviceName, @Nullable Unit service, ImportOptions options)
       files.add(unit(name + "-failure.service", head + curl(10, 4, url + "/fail?")));
     } else {
       String code = acceptsOtherExitCodes() ? "" : "/${EXIT_STATUS}";
-      // The minus keeps a failed report from failing the run. The plus lifts the sandbox.
-      String start = "ExecStartPre=-+" + curl(5, 2, url + "/start?");
-      String end = "ExecStopPost=-+" + curl(10, 4, url + code + "?status=${SERVICE_RESULT}&");
+      // The minus keeps a failed report from failing the run.
+      String start = "ExecStartPre=-" + curl(5, 2, url + "/start?");
+      String end = "ExecStopPost=-" + curl(10, 4, url + code + "?status=${SERVICE_RESULT}&");
       files.add(unit(path + ".conf", title + "[Service]\n" + environment + start + end));
     }
     String assignment = variable + "=" + options.pingBase() + secret.text() + "\n";

@@ -167,9 +167,10 @@ final class HealthchecksSource {
   }
 
   private static Duration seconds(JsonNode check, String name) {
-    if (!text(check, name).matches("[1-9]\\d{0,8}")) {
+    String seconds = text(check, name).replaceFirst("\\.0+$", "");
+    if (!seconds.matches("[1-9]\\d{0,8}")) {
       throw new IllegalArgumentException(name + " must be a number of seconds");
     }
-    return Duration.ofSeconds(Long.parseLong(text(check, name)));
+    return Duration.ofSeconds(Long.parseLong(seconds));
   }
 }

@@ -82,7 +82,7 @@ final class TimerSource {
       draft.options.remove("max-run");
       draft.note(
           serviceName
-              + " has no network, so other units report for it. That needs systemd 249, and a run must end within the grace");
+              + " has a sandbox, so other units report for it. That needs systemd 249, and a run must end within the grace");
     }
     draft.completion = (id, secret) -> found.files.addAll(dropIn.files(id, secret));
     return draft;

@@ -61,7 +61,7 @@ class CrontabSourceTest {
 
     assertThat(first.entries())
         .hasSize(2)
-        .isEqualTo(debian("@hourly sync b\n@daily sync a\n").entries());
+        .isEqualTo(debian("@hourly  sync b \n@daily sync a\n").entries());
     assertThat(debian(first.wrapped()).entries()).isEqualTo(first.entries());
     assertThat(debian(first.wrapped()).wrapped()).isEqualTo(first.wrapped());
     assertThat(debian("@daily sync a\n@daily sync a\n").entries()).hasSize(2);

@@ -62,7 +62,7 @@ class HealthchecksSourceTest {
   @Test
   void shouldImportACheckOnce() throws Exception {
     String check =
-        "{\"grace\": 60, \"timeout\": 60, \"ping_url\": \"https://ping.test/" + UUID + "\"}";
+        "{\"grace\": 60.0, \"timeout\": 60, \"ping_url\": \"https://ping.test/" + UUID + "\"}";
     Imported all = Imported.healthchecks("[" + check + "," + check + "]");
 
     assertThat(all.entries()).hasSize(1);

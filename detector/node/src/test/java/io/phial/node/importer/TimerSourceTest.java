@@ -63,7 +63,7 @@ class TimerSourceTest {
     assertThat(all.file(DROP_IN + ".env").isSecret()).isTrue();
     assertThat(all.file(DROP_IN + ".conf").text())
         .contains(
-            "ExecStartPre=-+curl", "${PHIAL_BACKUP_URL}/${EXIT_STATUS}?status=${SERVICE_RESULT}")
+            "ExecStartPre=-curl", "${PHIAL_BACKUP_URL}/${EXIT_STATUS}?status=${SERVICE_RESULT}")
         .doesNotContain(secret.strip());
     assertThat(
             Imported.timer(DAILY, ONESHOT + "SuccessExitStatus=24\n")
@@ -72,9 +72,10 @@ class TimerSourceTest {
         .doesNotContain("EXIT_STATUS");
   }
 
-  @Test
-  void shouldReportFromOutsideAServiceWithoutNetwork() throws Exception {
-    Imported all = Imported.timer(DAILY, ONESHOT + "PrivateNetwork=yes\n");
+  @ParameterizedTest
+  @CsvSource({"PrivateNetwork=yes", "RestrictAddressFamilies=AF_UNIX", "RootDirectory=/jail"})
+  void shouldReportFromOutsideASandbox(String setting) throws Exception {
+    Imported all = Imported.timer(DAILY, ONESHOT + setting);
 
     assertThat(all.file(DROP_IN + ".conf").text())
         .contains("OnFailure=phial-backup-failure.service")
