@@ -51,7 +51,7 @@ final class GatusConditions {
         String left = sides[0].strip();
         String right = sides[1].strip();
         boolean isCarried =
-            right.startsWith("[") && !left.startsWith("[")
+            (right.startsWith("[") && !left.startsWith("["))
                 ? add(condition, right, mirrored(operator), left)
                 : add(condition, left, operator, right);
         if (isCarried) {
