@@ -64,8 +64,7 @@
     <previous.version>0.3.0</previous.version>
 
     <!-- Main libraries. docs/decisions.md explains the choices. -->
-    <!-- The latest version that we could get of all its modules. -->
-    <vertx.version>5.2.3</vertx.version>
+    <vertx.version>5.2.5</vertx.version>
     <!-- Never below 5.7.0: earlier community releases have an unpatched remote vulnerability. -->
     <hazelcast.version>5.7.0</hazelcast.version>
     <!-- Netty's Java and native artifacts must have the same version. -->
@@ -87,13 +86,15 @@
     <fabric8.version>8.0.0</fabric8.version>
 
     <junit.version>6.1.3</junit.version>
+    <!-- 1.10 writes text into the log that has nothing to do with the tests. -->
     <jqwik.version>1.9.3</jqwik.version>
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.1</archunit.version>
+    <!-- The latest version that all of its modules have. -->
     <grpc.version>1.86.0</grpc.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <helm-java.version>0.0.21</helm-java.version>
-    <kubernetes-model.version>27.0.1</kubernetes-model.version>
+    <kubernetes-model.version>28.0.0</kubernetes-model.version>
     <selenium.version>4.55.0</selenium.version>
     <axe.version>4.14.1</axe.version>
     <jedis.version>8.0.2</jedis.version>
@@ -101,7 +102,7 @@
     <jol.version>0.17</jol.version>
 
     <!-- Only in detector/bench and chaos-tests/adapters: other detectors to compare against. -->
-    <pekko.version>1.7.1</pekko.version>
+    <pekko.version>2.1.0</pekko.version>
     <jgroups.version>5.5.9.Final</jgroups.version>
     <scalecube.version>2.7.10</scalecube.version>
     <cassandra.version>5.0.9</cassandra.version>
@@ -115,6 +116,8 @@
 
     <!-- Hazelcast needs these. Netty, SQLite and the datagram sockets need the last one. -->
     <jvm.opens>--add-modules java.se --add-exports java.base/jdk.internal.ref=ALL-UNNAMED --add-opens java.base/java.lang=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED --add-opens java.management/sun.management=ALL-UNNAMED --add-opens jdk.management/com.sun.management.internal=ALL-UNNAMED --enable-native-access=ALL-UNNAMED</jvm.opens>
+    <!-- What the manifest of a program exports to its libraries. -->
+    <jar.exports>java.base/jdk.internal.ref</jar.exports>
     <!-- Libraries set this. An empty one is left out of the manifest. -->
     <module.name/>
     <!-- Libraries set this to false, and get sources, Javadoc and a standalone POM in a release. -->
@@ -286,7 +289,7 @@
       </dependency>
       <dependency>
         <groupId>org.jctools</groupId>
-        <artifactId>jctools-core</artifactId>
+        <artifactId>jctools-core-jdk11</artifactId>
         <version>${jctools.version}</version>
       </dependency>
       <dependency>
@@ -711,7 +714,7 @@
                   <Implementation-Title>Phial</Implementation-Title>
                   <Implementation-Version>${project.version}</Implementation-Version>
                   <Multi-Release>true</Multi-Release>
-                  <Add-Exports>java.base/jdk.internal.ref</Add-Exports>
+                  <Add-Exports>${jar.exports}</Add-Exports>
                   <Add-Opens>java.base/java.lang java.base/sun.nio.ch java.management/sun.management jdk.management/com.sun.management.internal</Add-Opens>
                   <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
                 </manifestEntries>

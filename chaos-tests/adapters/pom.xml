@@ -18,6 +18,8 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- ScaleCube's Reactor Netty is built for 4.1. -->
     <netty.version>4.1.142.Final</netty.version>
+    <!-- The second is for Agrona, which Pekko uses. -->
+    <jar.exports>java.base/jdk.internal.ref java.base/jdk.internal.misc</jar.exports>
     <cyclonedx.skip>true</cyclonedx.skip>
   </properties>
   <dependencies>

@@ -36,6 +36,13 @@
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-web</artifactId>
+      <exclusions>
+        <!-- Only for the SockJS bridge, and not published with every version. -->
+        <exclusion>
+          <groupId>io.vertx</groupId>
+          <artifactId>vertx-eventbus-bridge-common</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
@@ -109,7 +116,7 @@
     </dependency>
     <dependency>
       <groupId>org.jctools</groupId>
-      <artifactId>jctools-core</artifactId>
+      <artifactId>jctools-core-jdk11</artifactId>
     </dependency>
     <dependency>
       <groupId>org.xerial</groupId>

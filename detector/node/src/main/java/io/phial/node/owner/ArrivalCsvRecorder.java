@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
-import org.jctools.queues.MpscArrayQueue;
+import org.jctools.queues.varhandle.MpscVarHandleArrayQueue;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,7 +51,8 @@ public final class ArrivalCsvRecorder implements ArrivalListener {
   private final Path file;
   private final long bytesMax;
   private final Counter dropped;
-  private final MpscArrayQueue<Arrival> waiting = new MpscArrayQueue<>(WAITING_MAX);
+  private final MpscVarHandleArrayQueue<Arrival> waiting =
+      new MpscVarHandleArrayQueue<>(WAITING_MAX);
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
   private final long epochOffsetNanos = System.currentTimeMillis() * 1_000_000 - System.nanoTime();
   private volatile boolean isRecording = true;
