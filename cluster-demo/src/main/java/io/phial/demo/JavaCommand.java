@@ -6,6 +6,9 @@ import java.util.List;
 
 /** Builds command lines for child JVMs with the current class path. */
 public final class JavaCommand {
+  /** Keeps Java from warning of Hazelcast, which has no way to run without Unsafe. */
+  public static final String ALLOW_UNSAFE = "-Dsun.misc.unsafe.memory.access=allow";
+
   /** Options for a small, fast-starting JVM that keeps its own messages off standard output. */
   private static final List<String> SMALL =
       List.of(
@@ -13,6 +16,8 @@ public final class JavaCommand {
           "-XX:TieredStopAtLevel=1",
           "-XX:+DisplayVMOutputToStderr",
           "-Xss512k",
+          // For Netty and SQLite. The manifest grants it only with -jar.
+          "--enable-native-access=ALL-UNNAMED",
           "-Djava.util.concurrent.ForkJoinPool.common.parallelism=2");
 
   /** Module access for Hazelcast and Netty. The manifest grants it only with -jar. */
@@ -24,10 +29,9 @@ public final class JavaCommand {
           "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
           "--add-opens=java.management/sun.management=ALL-UNNAMED",
           "--add-opens=jdk.management/com.sun.management.internal=ALL-UNNAMED",
-          "--enable-native-access=ALL-UNNAMED",
           // As in image/node.jvm. Without it, Netty manages memory in another way than in
           // production.
-          "-Dsun.misc.unsafe.memory.access=allow");
+          ALLOW_UNSAFE);
 
   /** A heap this large implies a heavy workload, which benefits from the optimising compiler. */
   private static final int LARGE_MEGABYTES = 1_024;

@@ -163,6 +163,8 @@ public final class CompareCommand implements Callable<Integer> {
               "-XX:TieredStopAtLevel=1",
               "-Xms48m",
               "-Xmx192m",
+              // Hazelcast and ScaleCube's Netty 4.1 call Unsafe.
+              JavaCommand.ALLOW_UNSAFE,
               "-jar",
               jar.toString(),
               kind);

@@ -76,7 +76,9 @@ final class AttackLab implements AutoCloseable {
     keys.write(
         "session.json", Tool.run(curl(addresses.get(0), keys.read("bank.token"), "POST", session)));
     List<String> args = List.of(keys.path("").toString(), String.join(",", addresses));
-    run("attacker", attackerHost, JavaCommand.of(Attacker.class.getName(), 256, args));
+    List<String> command = new ArrayList<>(JavaCommand.of(Attacker.class.getName(), 256, args));
+    command.add(1, JavaCommand.ALLOW_UNSAFE); // it starts a member of Hazelcast
+    run("attacker", attackerHost, command);
     await("proof that the old keys work", () -> oldKeys("refused").isEmpty());
   }
 
