@@ -56,7 +56,10 @@ public final class SeedRunner {
     onAllCores(scripts, script -> new SimCheck(script, lossShare).play(), onResult);
   }
 
-  private static <T, R> void onAllCores(
+  /**
+   * Does any work on all cores. The calling thread gets the results, in the order of the inputs.
+   */
+  public static <T, R> void onAllCores(
       Stream<T> inputs, Function<T, R> work, BiConsumer<T, R> onResult) {
     int threads = Runtime.getRuntime().availableProcessors();
     ExecutorService pool = Executors.newFixedThreadPool(threads);

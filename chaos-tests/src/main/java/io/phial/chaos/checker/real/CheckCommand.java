@@ -4,6 +4,7 @@ import io.phial.chaos.checker.BrokerFault;
 import io.phial.chaos.checker.Checker;
 import io.phial.chaos.checker.ClientKind;
 import io.phial.chaos.checker.FailingRules;
+import io.phial.chaos.checker.FailingSeed;
 import io.phial.chaos.checker.History;
 import io.phial.chaos.checker.NodeFault;
 import io.phial.chaos.checker.NodeFault.Kind;
@@ -39,9 +40,11 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.CommandSpec;
@@ -61,7 +64,7 @@ import picocli.CommandLine.Spec;
     },
     exitCodeListHeading = "Exit codes:%n",
     exitCodeList = {
-      "0:all rules held, apart from those in --failing-rules",
+      "0:all rules held, apart from those in --failing-rules or --replay",
       "1:a rule was broken",
       "2:bad usage",
       "3:nothing was found, but not everything could be checked"
@@ -76,6 +79,9 @@ public final class CheckCommand implements Callable<Integer> {
   private static final Duration GAP_MIN = Duration.ofMillis(250);
 
   private static final int NODES_MAX = 7;
+
+  private static final List<String> PLAN_OPTIONS =
+      List.of("--duration", "--gap", "--nodes", "--faults", "--overlap", "--clients", "--loss");
 
   @Spec private @Nullable CommandSpec spec;
 
@@ -191,6 +197,14 @@ public final class CheckCommand implements Callable<Integer> {
       description = "With --sim: print what the nodes do, and the way of this client's reports.")
   private @Nullable String traced;
 
+  @Option(
+      names = "--replay",
+      paramLabel = "FILE",
+      description =
+          "Play the seeds of a file such as chaos-tests/failing-seeds.txt in the simulator, and say"
+              + " which still fail, which now pass and which fail differently.")
+  private @Nullable Path failingSeeds;
+
   @Option(names = "--in-own-network", hidden = true)
   private boolean isInOwnNetwork;
 
@@ -201,26 +215,12 @@ public final class CheckCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    check(
-        duration.toSeconds() >= 10 && duration.compareTo(DURATION_MAX) <= 0,
-        "--duration must be 10s to 30m, was " + duration.toSeconds() + "s");
-    if (gap != null) {
-      check(
-          gap.compareTo(GAP_MIN) >= 0, "--gap must be 250ms or more, was " + gap.toMillis() + "ms");
-    }
-    check(lossPercent >= 0 && lossPercent < 100, "--loss must be 0 to 99, was " + lossPercent);
-    check(nodeJar == null || Files.isRegularFile(nodeJar), "--node-jar is no file: " + nodeJar);
-    check(
-        nodes == null || (nodes >= 1 && nodes <= NODES_MAX),
-        "--nodes must be 1 to " + NODES_MAX + ", was " + nodes);
-    check(
-        overlap == null || (overlap >= 1 && overlap <= Plan.OVERLAP_MAX),
-        "--overlap must be 1 to " + Plan.OVERLAP_MAX + ", was " + overlap);
-    checkNames("--faults", faults, Kind.values(), BrokerFault.values());
-    checkNames("--clients", clients, ClientKind.values());
-    settings.forEach(it -> check(it.contains("="), "--set must be NAME=VALUE, was " + it));
-    readFailingRules();
     PrintWriter out = new PrintWriter(spec().commandLine().getOut(), true);
+    if (failingSeeds != null) {
+      return replayAll(failingSeeds, out);
+    }
+    checkOptions();
+    readFailingRules();
     if (isSimulated) {
       return simulate(out);
     }
@@ -242,6 +242,63 @@ public final class CheckCommand implements Callable<Integer> {
       out.println("not checked: " + e.getMessage());
       return INCOMPLETE;
     }
+  }
+
+  private void checkOptions() {
+    check(
+        duration.toSeconds() >= 10 && duration.compareTo(DURATION_MAX) <= 0,
+        "--duration must be 10s to 30m, was " + duration.toSeconds() + "s");
+    if (gap != null) {
+      check(
+          gap.compareTo(GAP_MIN) >= 0, "--gap must be 250ms or more, was " + gap.toMillis() + "ms");
+    }
+    check(lossPercent >= 0 && lossPercent < 100, "--loss must be 0 to 99, was " + lossPercent);
+    check(nodeJar == null || Files.isRegularFile(nodeJar), "--node-jar is no file: " + nodeJar);
+    check(
+        nodes == null || (nodes >= 1 && nodes <= NODES_MAX),
+        "--nodes must be 1 to " + NODES_MAX + ", was " + nodes);
+    check(
+        overlap == null || (overlap >= 1 && overlap <= Plan.OVERLAP_MAX),
+        "--overlap must be 1 to " + Plan.OVERLAP_MAX + ", was " + overlap);
+    checkNames("--faults", faults, Kind.values(), BrokerFault.values());
+    checkNames("--clients", clients, ClientKind.values());
+    settings.forEach(it -> check(it.contains("="), "--set must be NAME=VALUE, was " + it));
+  }
+
+  private int replayAll(Path file, PrintWriter out) {
+    check(
+        spec().commandLine().getParseResult().matchedOptions().stream()
+            .allMatch(it -> List.of("--replay", "--sim").contains(it.longestName())),
+        "--replay takes the options of each seed from its file, and no others");
+    SeedReplay replay;
+    try {
+      replay = new SeedReplay(FailingSeed.read(file));
+    } catch (IOException e) {
+      throw new ParameterException(spec().commandLine(), "--replay cannot be read: " + file, e);
+    } catch (IllegalArgumentException e) {
+      throw new ParameterException(spec().commandLine(), file + ", " + e.getMessage(), e);
+    }
+    Logging.setLevel(LogLevel.ERROR);
+    return replay.play(out);
+  }
+
+  /**
+   * Returns what {@code check --sim} would play with this seed and these options.
+   *
+   * @throws ParameterException if an option is wrong, or does not describe the run
+   */
+  static Supplier<Result> simulation(long seed, List<String> options) {
+    CheckCommand command = new CheckCommand();
+    command.seed = seed;
+    for (var option :
+        new CommandLine(command).parseArgs(options.toArray(String[]::new)).matchedOptions()) {
+      command.check(
+          PLAN_OPTIONS.contains(option.longestName()) || option.longestName().equals("--only"),
+          "the options must be --only or among " + PLAN_OPTIONS + ", was " + option.longestName());
+    }
+    command.checkOptions();
+    Script script = command.script(seed);
+    return () -> new SimCheck(script, command.lossPercent / 1e2).play();
   }
 
   private void readFailingRules() {
@@ -308,8 +365,7 @@ public final class CheckCommand implements Callable<Integer> {
   private String replay(Script script) {
     StringBuilder command =
         new StringBuilder("phial-chaos check --sim --seed " + script.plan().seed());
-    for (String name :
-        List.of("--duration", "--gap", "--nodes", "--faults", "--overlap", "--clients", "--loss")) {
+    for (String name : PLAN_OPTIONS) {
       List<String> values = spec().findOption(name).originalStringValues();
       command.append(values.isEmpty() ? "" : " " + name + " " + String.join(",", values));
     }
