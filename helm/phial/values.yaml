@@ -29,7 +29,7 @@ node:
   # Listen address for clients and the API. The default includes loopback, which port-forward and exec need.
   # Use "::" for IPv6-only pods. Hazelcast listens only on the pod's address.
   bind: 0.0.0.0
-  # Time limit for a graceful stop (drain, handover, goodbye). Keep it below terminationGracePeriodSeconds.
+  # Time limit for a graceful stop (drain, handover, leaving the cluster). Keep it below terminationGracePeriodSeconds.
   stopTimeout: 20s
   # Java options that override the image's, for example -XX:MaxRAMPercentage=50.
   jvmOptions: ""
@@ -38,7 +38,7 @@ node:
   extraVolumeMounts: []
 
 # Watches annotated Deployments, StatefulSets, DaemonSets, CronJobs and Jobs: see docs/guides/workloads.md.
-# It may list and watch those, pods and machines in all namespaces. It needs auth.kubernetes.enabled or auth.open.
+# It may list and watch those, pods and Kubernetes nodes in all namespaces. It needs auth.kubernetes.enabled or auth.open.
 controller:
   enabled: true
   watchAll: false    # watches every workload, unless it or its namespace says phial.io/watch: "false"
@@ -72,7 +72,7 @@ auth:
   open: false
   # URLs of key sets to accept, besides secrets.jwks. For an OIDC provider, set auth.issuers in node.config instead.
   jwksUrls: []
-  # A service-account token with the audience "phial" may beat for its pod and read its namespace.
+  # A service-account token with the audience "phial" may send heartbeats for its pod and read its namespace.
   kubernetes:
     enabled: true
     # Nodes fetch this with their own service-account token, so it must be the API server.
@@ -90,7 +90,7 @@ expectations: []
 mutes: []
 
 alerts:
-  # Who hears of alerts, such as {name: pager, url: "http://alertmanager.monitoring.svc:9093"}: see docs/guides/alerting.md.
+  # Who is notified of alerts, such as {name: pager, url: "http://alertmanager.monitoring.svc:9093"}: see docs/guides/alerting.md.
   # To keep a secret URL out of your values, use secrets.alerts instead.
   receivers: []
 
@@ -189,12 +189,12 @@ probes:
   # A frozen node still accepts connections. It must leave the Services before the grace of its agents ends.
   readiness: {periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 2}
 
-# Takes the pods of a machine without power or network out of their Services: see docs/guides/dark-machines.md.
-# It adds an agent to each machine, and gives the nodes rights in the whole cluster.
+# Takes the pods of a lost machine, one without power or network, out of their Services: see docs/guides/dark-machines.md.
+# It adds an agent to each Kubernetes node, and gives Phial's nodes rights in the whole cluster.
 darkMachines:
   enabled: false
   dryRun: false      # only report, and grant no right to change pods
-  resources:         # of the agent on each machine
+  resources:         # of the agent on each Kubernetes node
     requests: {cpu: 50m, memory: 40Mi}
     limits: {memory: 160Mi}
 

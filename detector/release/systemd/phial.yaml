@@ -10,6 +10,6 @@ node:
 auth:
   jwks: [/etc/phial/jwks.json]
 
-# Without a receiver, nobody hears of a failure. Try it with: phial alerts test
+# Without a receiver, nobody is notified of a failure. Try it with: phial alerts test
 #alerts:
 #  receivers: ["https://chat.example/hooks/SECRET"]

@@ -37,7 +37,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Node {{ $labels.instance }} cannot judge other nodes.
-          description: It keeps pausing or hears no peers. Check its CPU limit and its gossip port.
+          description: It keeps pausing or gets no heartbeats from its peers. Check its CPU limit and its gossip port.
           runbook_url: http://localhost:8080/runbook#a-node-has-no-majority
 
       - alert: PhialCannotTell
@@ -124,7 +124,7 @@ groups:
           description: The node keeps retrying. Check its log and your receiver.
           runbook_url: http://localhost:8080/runbook#messages-do-not-arrive
 
-      # Only one node sends, and a takeover moves that to another. It retries every 15 s.
+      # Only one node sends, and a failover moves that to another. It retries every 15 s.
       - alert: PhialReceiverFailing
         expr: |
           sum by (job, namespace) (
@@ -166,4 +166,4 @@ groups:
         labels: {severity: info}
         annotations:
           summary: Clients died in the last five minutes.
-          description: The timeline on the page of any node names them and gives the reasons.
+          description: The timeline on the dashboard of any node names them and gives the reasons.

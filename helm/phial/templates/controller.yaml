@@ -65,7 +65,7 @@ spec:
       affinity: {nodeAffinity: {{ toJson . }}}
       {{- end }}
       tolerations:
-        # It keeps no state, so it need not wait five minutes for a machine that is lost.
+        # It keeps no state, so it need not wait five minutes for a lost machine.
         - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 10}
         - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 10}
         {{- with .Values.tolerations }}{{ toYaml . | nindent 8 }}{{ end }}

@@ -1,8 +1,8 @@
 {{- if .Values.darkMachines.enabled }}
 {{- if or .Values.auth.open (not .Values.auth.kubernetes.enabled) }}
-{{- fail "darkMachines needs auth.kubernetes.enabled and no auth.open, because only a machine's own agent may speak for it" }}
+{{- fail "darkMachines needs auth.kubernetes.enabled and no auth.open, because only a Kubernetes node's own agent may send its heartbeats" }}
 {{- else if lt (int .Values.replicas) 3 }}
-{{- fail "darkMachines needs at least 3 replicas, because two nodes must confirm that a machine is dark" }}
+{{- fail "darkMachines needs at least 3 replicas, because two nodes must confirm that a machine is lost" }}
 {{- else if eq (include "phial.serviceAccount" .) "default" }}
 {{- fail "darkMachines gives rights to the nodes' service account, so that must not be the default one: set serviceAccount.name" }}
 {{- end }}
@@ -38,7 +38,7 @@ spec:
       serviceAccountName: {{ $agent }}
       enableServiceLinks: false
       tolerations: [{operator: Exists}]
-      # The nodes expect an agent on exactly these machines.
+      # The nodes expect an agent on exactly these Kubernetes nodes.
       affinity:
         nodeAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -154,7 +154,7 @@ spec:
     - {name: before, expression: dyn(oldObject)}
     - {name: after, expression: dyn(object)}
   validations:
-    - message: Phial may only write events about dark machines
+    - message: Phial may only write events about lost machines
       expression: >-
         !variables.isEvent || variables.after.involvedObject.kind == "Node" && variables.after.reason == "PhialDarkMachine"
     {{- range $part, $free := dict "metadata" "managedFields" "status" "conditions" }}

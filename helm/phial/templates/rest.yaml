@@ -21,7 +21,7 @@ metadata:
   labels: {{- include "phial.labels" . | nindent 4 }}
 spec:
   maxUnavailable: {{ .Values.podDisruptionBudget.maxUnavailable }}
-  # An unready pod must not block draining its machine.
+  # An unready pod must not block draining its Kubernetes node.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {{- include "phial.selectorLabels" . | nindent 6 }}

@@ -108,7 +108,7 @@ The agent has no probes, because a sidecar that is unready or restarting takes t
 http tcp process workload profile zone interval timeout failures refused startLimit exitWait payload port poll eject peerPort healthPort
 {{- end -}}
 
-{{/* Takes the health port. One answer decides, but a sidecar on a busy machine gets time for it. */}}
+{{/* Takes the health port. One answer decides, but a sidecar on a busy Kubernetes node gets time for it. */}}
 {{- define "phial.agent.readinessProbe" -}}
 httpGet: {path: /readyz, port: {{ toJson . }}}
 periodSeconds: 1

@@ -83,7 +83,7 @@ final class InteractiveDemo {
     String url = origins.get(0) + "/";
     narrator.tell(url, Map.of("page", url));
     narrator.say(
-        "Open this page. Starting " + cluster.spec.nodes() + " nodes and their clients...");
+        "Open the dashboard. Starting " + cluster.spec.nodes() + " nodes and their clients...");
     openBrowser(url);
     String cors = "http.cors-origins=" + String.join(",", origins);
     for (DemoNode node : cluster.nodes()) {
@@ -156,13 +156,13 @@ final class InteractiveDemo {
     narrator.say("  client programs: " + (cluster.usesPython() ? "Python" : "Java"));
     narrator.say("  logs: " + cluster.logs());
     for (Faults.Row fault : panel.faults.rows(0)) {
-      narrator.say("  broken on purpose, until you heal it on the page: " + fault.target());
+      narrator.say("  broken on purpose, until you heal it on the dashboard: " + fault.target());
     }
     narrator.say("query: curl -s -m 10 " + url + "/v1/nodes");
     narrator.say("       curl -s -m 10 '" + url + "/v1/clients?limit=5'");
     narrator.say("       curl -sN -m 600 " + url + "/v1/events");
     narrator.say("crash: kill -9 " + first.process().pid() + "    # or -STOP, later -CONT");
-    narrator.say("beat:  printf HEARTBEAT | nc " + NodePorts.HOST + " " + first.ports().tcp());
+    narrator.say("heartbeat: printf HEARTBEAT | nc " + NodePorts.HOST + " " + first.ports().tcp());
     narrator.say("quit:  Ctrl-C");
   }
 

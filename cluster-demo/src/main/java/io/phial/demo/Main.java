@@ -19,7 +19,7 @@ import picocli.CommandLine.ParameterException;
     name = "phial-demo",
     description = {
       "Starts Phial nodes and clients on this machine to demonstrate failure detection.",
-      "Without --script it serves a page where you can break them, until Ctrl-C."
+      "Without --script it serves a dashboard where you can break them, until Ctrl-C."
     },
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
@@ -45,7 +45,8 @@ public final class Main implements Callable<Integer> {
 
   @Option(
       names = "--port",
-      description = "Port of the page. Default: " + DemoServer.DEFAULT_PORT + ", or any free one.")
+      description =
+          "Port of the dashboard. Default: " + DemoServer.DEFAULT_PORT + ", or any free one.")
   private @Nullable Integer port;
 
   @Option(names = "--nodes", description = "Number of nodes; the script needs 3.")
@@ -54,7 +55,10 @@ public final class Main implements Callable<Integer> {
   @Option(names = "--clients", description = "Number of clients.")
   private int clients = 300;
 
-  @Option(names = "--interval", paramLabel = "MS", description = "Time between a client's beats.")
+  @Option(
+      names = "--interval",
+      paramLabel = "MS",
+      description = "Time between a client's heartbeats.")
   private long intervalMillis = 1000;
 
   @Option(names = "--loss", paramLabel = "SHARE", description = "UDP clients' datagrams to drop.")

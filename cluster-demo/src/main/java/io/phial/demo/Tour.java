@@ -172,7 +172,8 @@ final class Tour {
     List<String> single = List.of(udp.id(), paused.id(), seed.id(), hung.id(), healthy.id());
     clientsLost = step.awaitAlive(Stream.concat(fleet.stream(), single.stream()).toList(), at);
     for (String id : single) {
-      step.await(id + " did not beat " + BEATS_MIN + " times", () -> beats(id) >= BEATS_MIN);
+      step.await(
+          id + " did not send a heartbeat " + BEATS_MIN + " times", () -> beats(id) >= BEATS_MIN);
     }
     step.await("the group got no minimum", () -> cluster.node(seedNode).api().expect("tour", 2));
   }
@@ -221,7 +222,7 @@ final class Tour {
         verdicts.await(s -> isSuspect.test(s.event()), Duration.ZERO).map(ObservedVerdict::event);
     suspicion.ifPresent(event -> step.put("suspectMs", event.atMillis() - pausedMillis));
     suspicion.ifPresent(event -> step.put("suspectReason", event.reason()));
-    step.await(id + " did not beat again", () -> beats(id) >= before + 2);
+    step.await(id + " sent no further heartbeats", () -> beats(id) >= before + 2);
     step.awaitAlive(List.of(id), resumedMillis);
   }
 
@@ -317,7 +318,7 @@ final class Tour {
   private void awaitAllAlive(TourStep step, long sinceMillis) throws InterruptedException {
     int all = cluster.nodes().size();
     step.awaitViews(
-        all + " nodes ALIVE and a usable view", v -> v.usable() && v.count("ALIVE") == all);
+        all + " nodes ALIVE and ready for clients", v -> v.usable() && v.count("ALIVE") == all);
     clientsLost = step.awaitAlive(spared, sinceMillis);
   }
 

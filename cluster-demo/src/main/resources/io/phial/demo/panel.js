@@ -61,7 +61,7 @@ async function poll() {
     if (!document.hidden) await request('GET', 'state');
   } catch {
     parts.controls.disabled = true;
-    setText(parts.status, 'The demo does not answer. Start it again and reload this page.');
+    setText(parts.status, 'The demo does not answer. Start it again and reload the dashboard.');
   }
   setTimeout(poll, POLL_MS);
 }
@@ -72,7 +72,7 @@ function explain(kind, target) {
   return {
     KILL: 'crashes, restarts later',
     FREEZE: 'hangs, resumes later',
-    CUT: index < 0 ? 'beats reach no node' : `${next} cannot hear ${target}`,
+    CUT: index < 0 ? 'heartbeats reach no node' : `${next} gets nothing from ${target}`,
     LOSS: `loses ${loss()} of packets`,
     STORM: index < 0 ? 'restarts over and over' : `${state.visitors} new clients at once`,
     FAIL: 'the backup exits with 1',
@@ -189,9 +189,9 @@ function comparisonCard() {
   parts.loss = el('span');
   const link = el('a', { href: '#/clients?search=trucks%2F' }, 'trucks');
   parts.trucks = el('p', { hidden: true }, 'The ', link, ' are healthy mobile clients that ');
-  parts.trucks.append('always lose ', parts.loss, ' of their packets. They resend beats, so ');
+  parts.trucks.append('always lose ', parts.loss, ' of their packets. They resend heartbeats, so ');
   parts.trucks.append('Phial reports less loss (0 at first).');
-  const intro = 'Both judge the same beats of all demo clients, except the job and storm visitors.';
+  const intro = 'Both judge the same heartbeats of all demo clients, except the job and storm visitors.';
   const longer = 'A well-tuned timeout can do as well here. Phial tunes itself for each client.';
   return card(
     'Demo: Phial or a fixed timeout?',
@@ -217,7 +217,7 @@ function breakCard() {
   parts.status = el('p', { role: 'status', className: 'muted', tabIndex: -1 });
   parts.faults = el('ul', { id: 'demo-faults' });
   const detour =
-    'Nodes pass each beat on to the node that judges the client. They now resend lost beats ' +
+    'Nodes pass each heartbeat on to the node that judges the client. They now resend lost heartbeats ' +
     'through a third node, if there is one.';
   parts.detour = el('p', { className: 'muted', hidden: true }, detour);
   return card('Demo: break it', parts.controls, parts.error, parts.status, parts.faults, parts.detour);

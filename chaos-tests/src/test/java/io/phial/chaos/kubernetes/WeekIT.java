@@ -177,7 +177,7 @@ class WeekIT {
     darken(machine, 86);
     await("its return", () -> live("near") == 1);
     awaitCalm();
-    assertThat(alerts()).singleElement().asString().contains("_machines/" + machine, "is dark");
+    assertThat(alerts()).singleElement().asString().contains("_machines/" + machine, "is lost");
     assertThat(heard()).containsPattern("it ran .*shop/near").doesNotContain("shop/far");
   }
 
@@ -187,7 +187,7 @@ class WeekIT {
     darken(spare(), 10);
     await("the message", () -> !alerts().isEmpty());
     awaitCalm();
-    assertThat(alerts()).singleElement().asString().contains("_machines/" + spare(), "is dark");
+    assertThat(alerts()).singleElement().asString().contains("_machines/" + spare(), "is lost");
   }
 
   @Test

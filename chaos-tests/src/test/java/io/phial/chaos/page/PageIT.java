@@ -274,7 +274,7 @@ class PageIT {
     open("/clients/taxes");
     browser.await(".facts", "Schedule", "0 3 1 * * in Europe/Berlin");
     browser.await(".runs li", "Succeeded", "took");
-    assertThat(browser.texts(".tile")).noneMatch(tile -> tile.contains("beats every"));
+    assertThat(browser.texts(".tile")).noneMatch(tile -> tile.contains("heartbeats every"));
   }
 
   @Test

@@ -117,9 +117,10 @@ public final class AgentMain {
   static String help() {
     StringBuilder text = new StringBuilder();
     text.append("Usage: phial agent --node ADDRESS[,...] [OPTIONS]\n");
-    text.append("Watches a local program, sends beats on its behalf, and tells it which peers\n");
     text.append(
-        "are alive. Without --http, --tcp or --process, the program pushes its own beats\n");
+        "Watches a local program, sends heartbeats on its behalf, and tells it which peers\n");
+    text.append(
+        "are alive. Without --http, --tcp or --process, the program pushes its own heartbeats\n");
     text.append("with PUT /v1/beat.\n\n");
     for (AgentOption option : AgentOption.values()) {
       text.append("  ").append(option.flag()).append("  (").append(option.environmentName());

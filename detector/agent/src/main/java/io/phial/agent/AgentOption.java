@@ -32,7 +32,7 @@ enum AgentOption {
   ZONE("", "Failure domain, such as a rack or site. Alerts carry it as a label. Default: none."),
   MACHINE("", "Host that the program runs on. Alerts carry it as a label. Default: none."),
   ADDRESS("", "HOST:PORT at which peers can call the program. /v1/pick returns it. Default: none."),
-  INTERVAL("1s", "Time between beats and between checks, 100ms to 1h."),
+  INTERVAL("1s", "Time between heartbeats and between checks, 100ms to 1h."),
   HTTP(
       "",
       "Local PORT/PATH that must return 200 to 399, such as 8080/healthz. Local redirects are followed."),
@@ -67,7 +67,7 @@ enum AgentOption {
       "false",
       "Serve /readyz on the health port. It fails until the first good check, and while the nodes"
           + " eject the program because it is sick."),
-  PAYLOAD("", "Payload of the first beat, up to 64 printable characters."),
+  PAYLOAD("", "Payload of the first heartbeat, up to 64 printable characters."),
   PORT(
       "7171",
       "Port of the local API, on 127.0.0.1 only. 0 picks a free port, which lets several agents share a machine."),

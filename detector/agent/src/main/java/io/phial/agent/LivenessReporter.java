@@ -165,11 +165,11 @@ final class LivenessReporter {
       throw new IllegalStateException(
           stopped
               ? "the agent is stopping"
-              : "cannot push beats: the agent watches the program itself");
+              : "cannot push heartbeats: the agent watches the program itself");
     }
     push.onPush();
     if (!isPodEnding.getAsBoolean()) {
-      alive(WatchResult.alive("beat pushed", 0), 0, payload);
+      alive(WatchResult.alive("heartbeat pushed", 0), 0, payload);
     }
   }
 

@@ -31,12 +31,13 @@ final class PushedBeatWatch implements ProgramWatch {
   @Override
   public synchronized WatchResult look() {
     if (!pushed) {
-      return WatchResult.absent("no beat was pushed yet");
+      return WatchResult.absent("no heartbeat was pushed yet");
     }
     long silence = clock.getAsLong() - pushedNanos;
     // The text of a failure must not change with time, because each change is logged.
     return silence < timeoutNanos
-        ? WatchResult.alive("last beat pushed " + DurationText.rounded(silence) + " ago", 0)
-        : WatchResult.silent("no beat was pushed for over " + DurationText.rounded(timeoutNanos));
+        ? WatchResult.alive("last heartbeat pushed " + DurationText.rounded(silence) + " ago", 0)
+        : WatchResult.silent(
+            "no heartbeat was pushed for over " + DurationText.rounded(timeoutNanos));
   }
 }

@@ -93,7 +93,7 @@ class AgentTest {
         try (Socket first = beats.accept()) {
           var in = new InputStreamReader(first.getInputStream(), StandardCharsets.US_ASCII);
           assertThat(new BufferedReader(in).readLine())
-              .matches("DOWN g/a .* state=starting wait=\\d+ms reason=no beat was pushed yet");
+              .matches("DOWN g/a .* state=starting wait=\\d+ms reason=no heartbeat was pushed yet");
           first.getOutputStream().write("OK\n".getBytes(StandardCharsets.US_ASCII));
         }
         assertThat(send("PUT", port, "/v1/beat", "load=3").statusCode()).isEqualTo(200);

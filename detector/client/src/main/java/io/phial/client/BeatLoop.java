@@ -42,7 +42,7 @@ final class BeatLoop {
     try {
       selector = Selector.open();
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot open a selector for the beat loop", e);
+      throw new UncheckedIOException("cannot open a selector for the heartbeat loop", e);
     }
     thread = new Thread(this::run, "phial-beats");
     thread.setDaemon(true);

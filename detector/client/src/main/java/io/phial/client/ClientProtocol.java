@@ -88,7 +88,7 @@ abstract sealed class ClientProtocol permits UdpProtocol, TcpProtocol, HttpProto
    * @param payload the new payload; empty to keep the previous one
    */
   void beat(String payload, long nowNanos) {
-    throw new IllegalStateException("manual beats require TCP");
+    throw new IllegalStateException("manual heartbeats require TCP");
   }
 
   /**

@@ -146,7 +146,7 @@ final class ConnectionStatusTracker {
   /** The node in use left another beat unanswered. */
   void silent() {
     unanswered++;
-    problem = nodes.get(node) + " left " + unanswered + " beats in a row unanswered";
+    problem = nodes.get(node) + " left " + unanswered + " heartbeats in a row unanswered";
     listener.onSilent(nodes.get(node), unanswered);
   }
 

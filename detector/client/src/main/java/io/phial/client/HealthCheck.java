@@ -97,7 +97,7 @@ final class HealthCheck {
     if (health.isFailed() && !before.isFailed()) {
       log.accept(id + " reports a failure: " + health.why());
     } else if (before.isFailed() && !health.isFailed()) {
-      log.accept(id + " beats again: health check passed");
+      log.accept(id + " sends heartbeats again: health check passed");
     } else if (health.results().failed() == 1) {
       // Only the first of 64, or a check that fails every other time would flood the log.
       log.accept(id + " " + health.why());

@@ -186,7 +186,8 @@ public final class Phial implements AutoCloseable {
    */
   public boolean quietUntil(Instant until) {
     if (manual) {
-      throw new IllegalStateException("quietUntil() does not work with manual beats, id=" + id);
+      throw new IllegalStateException(
+          "quietUntil() does not work with manual heartbeats, id=" + id);
     }
     Duration left = Duration.between(Instant.now(), until);
     check(
@@ -270,7 +271,7 @@ public final class Phial implements AutoCloseable {
 
   void requireManual() {
     if (!manual) {
-      throw new IllegalStateException("this method requires manual beats, id=" + id);
+      throw new IllegalStateException("this method requires manual heartbeats, id=" + id);
     }
   }
 

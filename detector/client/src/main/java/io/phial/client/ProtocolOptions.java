@@ -56,7 +56,8 @@ record ProtocolOptions(
       throw new IllegalArgumentException("id must not contain = over TCP, was '" + id + "'");
     }
     check(!nodes.isEmpty() && nodes.size() <= NODES_MAX, "nodes", "1 to 64", nodes.size());
-    check(!manual || transport == Transport.TCP, "transport", "TCP for manual beats", transport);
+    check(
+        !manual || transport == Transport.TCP, "transport", "TCP for manual heartbeats", transport);
     if (transport == Transport.TCP && intervalNanos > ClientIds.INTERVAL_MILLIS_MAX * MILLI) {
       check(
           intervalNanos <= PhiModel.INTERVAL_NANOS_MAX,

@@ -97,9 +97,9 @@ class GoneNodesTest {
         .contains("503", "n2 or n3", "phial forget NODE");
     assertThat(phial(survivor, "forget", "n1")).as("a node is not gone to itself").startsWith("1 ");
 
-    assertThat(phial(survivor, "forget", "n2")).startsWith("0 node n2 is gone");
+    assertThat(phial(survivor, "forget", "n2")).startsWith("0 node n2 is forgotten");
     assertThat(status(survivor, "PUT", CHANGE)).as("one of two").isEqualTo(503);
-    assertThat(phial(survivor, "forget", "n3")).startsWith("0 node n3 is gone");
+    assertThat(phial(survivor, "forget", "n3")).startsWith("0 node n3 is forgotten");
     untilWhole(survivor, "n1");
     call(survivor, "DELETE", "/v1/expectations/shop");
     call(survivor, "GET", nightly + "/1");
@@ -123,7 +123,7 @@ class GoneNodesTest {
     until("its alert", () -> alerts(second).containsKey("n3"));
 
     assertThat(RecoveryFixture.status(second, "DELETE", "/v1/expectations/n3")).isEqualTo(401);
-    assertThat(phial(second, "forget", "n3")).startsWith("0 node n3 is gone");
+    assertThat(phial(second, "forget", "n3")).startsWith("0 node n3 is forgotten");
     until("its alert to close", () -> !alerts(first).containsKey("n3"));
     untilWhole(first, "n1", "n2");
   }
@@ -143,7 +143,7 @@ class GoneNodesTest {
 
     PhialNode survivor = cluster.start(1, firstDisk);
     assertThat(status(survivor, "PUT", CHANGE)).isEqualTo(503);
-    assertThat(phial(survivor, "forget", "n2")).startsWith("0 node n2 is gone");
+    assertThat(phial(survivor, "forget", "n2")).startsWith("0 node n2 is forgotten");
     untilWhole(survivor, "n1");
     call(survivor, "DELETE", "/v1/expectations/retired");
     String runs = "SELECT count(*) FROM history WHERE kind = 'run' AND state = 'failed'";
@@ -175,7 +175,7 @@ class GoneNodesTest {
     assertThat(phialWith(operator, node, "backup", file)).startsWith("1 ").contains("admin right");
     assertThat(node.replicatedStore().nodes().ids()).contains("n2");
     assertThat(phialWith(admin, node, "backup", file)).startsWith("0 ").contains("may lack");
-    assertThat(phialWith(admin, node, "forget", "n2")).startsWith("0 node n2 is gone");
+    assertThat(phialWith(admin, node, "forget", "n2")).startsWith("0 node n2 is forgotten");
     assertThat(node.replicatedStore().nodes().whoDeclaredGone("n2"))
         .matches("ann .token \\w{16}. at .*");
     assertThat(phialWith(admin, node, "forget", "nightly")).contains("needs the expect right");

@@ -92,7 +92,7 @@ class QuietOverSocketsTest {
   private static void untilQuiet(String id) throws Exception {
     until(
         id + " to be expected later",
-        () -> json(node, "/v1/clients/" + id).path("reason").asText().contains("announced"));
+        () -> json(node, "/v1/clients/" + id).path("reason").asText().contains("planned pause"));
   }
 
   @ParameterizedTest

@@ -235,7 +235,7 @@ class ReportedFailuresTest {
         .containsSubsequence(
             id + " failed its last check: health check returned false",
             id + " reports a failure: " + FOUR_CHECKS + "health check returned false",
-            id + " beats again: health check passed");
+            id + " sends heartbeats again: health check passed");
   }
 
   private static Phial.Builder quietClient(String id, String protocol) {

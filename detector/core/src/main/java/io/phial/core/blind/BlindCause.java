@@ -11,8 +11,8 @@ public enum BlindCause {
       "silent clients"),
   /** A socket or a queue was full, on this node or on one that passes beats on. */
   DROPPED(
-      "a node was overloaded and dropped beats",
-      "a node is overloaded and drops beats",
+      "a node was overloaded and dropped heartbeats",
+      "a node is overloaded and drops heartbeats",
       "some clients"),
   /** New connections had to queue for a handshake or a token check, or registrations to wait. */
   ADMISSION(
@@ -44,8 +44,8 @@ public enum BlindCause {
   CROWD("most services fell silent together"),
   /** This node has started, and a majority has yet to tell it which runs it has missed. */
   CATCHING_UP(
-      "this node had not caught up with most nodes since its start",
-      "this node has not caught up with most nodes since its start",
+      "this node had not received the data of most nodes since its start",
+      "this node has not received the data of most nodes since its start",
       "jobs"),
   /** The wall clock has passed the deadlines of some jobs in one step, as after a sleep. */
   CLOCK_JUMP("this node slept through a run, or its clock jumped over one"),

@@ -99,7 +99,7 @@ final class CrashLoopDetector {
     Crashes crashes = byId.get(id);
     long count = crashes == null ? 0 : crashes.count;
     return crashes == null || crashes.isCertain
-        ? "keeps restarting: ended " + count + " times without a goodbye"
+        ? "keeps restarting: ended " + count + " times without a graceful shutdown"
         : "keeps restarting or reconnecting: lost its connection " + count + " times";
   }
 }

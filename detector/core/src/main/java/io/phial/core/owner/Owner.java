@@ -1216,7 +1216,7 @@ public final class Owner {
     if (record == null && isJob && scheduled.containsKey(id)) {
       jobsWithoutRecord.add(id);
     } else if (record == null && isJob && !isRetiredJob(row)) {
-      shard.onGoodbye(row, "it was retired while this node was away", nowNanos);
+      shard.onGoodbye(row, "it was forgotten while this node was away", nowNanos);
       saveChanges(nowNanos);
     } else if (record != null && (row == Shard.NONE || isJob || record.verdict() != Verdict.LEFT)) {
       if (row != Shard.NONE) {

@@ -32,12 +32,12 @@ public sealed interface Reply {
     public static final Refused IS_SERVICE =
         new Refused(
             Cause.KIND,
-            "this id is a service, which has no runs; use another id, or retire this one first",
+            "this id is a service, which has no runs; use another id, or forget this one first",
             0);
 
     /** Answers a goodbye. */
     public static final Refused IS_EXPECTED_JOB =
-        new Refused(Cause.KIND, "an operator expects this job; only 'phial forget' retires it", 0);
+        new Refused(Cause.KIND, "an operator expects this job; only 'phial forget' removes it", 0);
 
     /** Why a report was refused. The order gives the codes on the wire, so only append. */
     public enum Cause {

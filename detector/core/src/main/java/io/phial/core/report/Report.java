@@ -202,7 +202,7 @@ public sealed interface Report {
 
     /** Returns an operator's goodbye. It ends any job, but a service only while that is DEAD. */
     public static Goodbye retire(String id) {
-      return new Goodbye(new Sender.Named(id), "it was retired, and is no longer expected", true);
+      return new Goodbye(new Sender.Named(id), "it was forgotten, and is no longer expected", true);
     }
   }
 

@@ -55,11 +55,11 @@ final class ClientReasonText {
   }
 
   static String alive(Numbers n) {
-    return "last beat " + DurationText.rounded(n.silenceNanos) + " ago at " + tail(n);
+    return "last heartbeat " + DurationText.rounded(n.silenceNanos) + " ago at " + tail(n);
   }
 
   static String quiet(Numbers n) {
-    return "announced silence ends in "
+    return "planned pause ends in "
         + DurationText.rounded(n.quietNanos)
         + "; then expected at "
         + article(n)
@@ -69,11 +69,11 @@ final class ClientReasonText {
   static String registered(Numbers n) {
     return n.origin == Origin.AGREED
         ? "registered with " + article(n) + " interval"
-        : "registered, interval to be learned from its beats";
+        : "registered, interval to be learned from its heartbeats";
   }
 
   static String back(Numbers n, Verdict from, boolean restarted) {
-    return (restarted ? "restarted after " : "beats resumed after ")
+    return (restarted ? "restarted after " : "heartbeats resumed after ")
         + DurationText.rounded(n.silenceNanos)
         + " of silence (was "
         + from
@@ -83,11 +83,11 @@ final class ClientReasonText {
   }
 
   static String heardAgain(Numbers n) {
-    return "heard again after a blind period, at " + article(n) + " interval";
+    return "heartbeats resumed after a monitoring gap, at " + article(n) + " interval";
   }
 
   static String unheard(Numbers n) {
-    return "last known beat "
+    return "last known heartbeat "
         + DurationText.rounded(n.silenceNanos)
         + " ago; expected at "
         + article(n)
@@ -100,25 +100,25 @@ final class ClientReasonText {
   }
 
   static String overdue() {
-    return "its deadline has passed, but this node may not have heard it";
+    return "its deadline has passed, but this node may have missed its heartbeats";
   }
 
   static String closedSince(Numbers n) {
-    return "connection closed without a goodbye; last beat "
+    return "connection closed without a graceful shutdown; last heartbeat "
         + DurationText.rounded(n.silenceNanos)
         + " ago at "
         + tail(n);
   }
 
   static String closed(Numbers n) {
-    return "connection closed without a goodbye "
+    return "connection closed without a graceful shutdown "
         + DurationText.rounded(n.silenceNanos)
-        + " after its last beat at "
+        + " after its last heartbeat at "
         + tail(n);
   }
 
   static String notBack(Numbers n) {
-    return "connection closed without a goodbye and the client has not reconnected; silent for "
+    return "connection closed without a graceful shutdown and the client has not reconnected; silent for "
         + DurationText.rounded(n.silenceNanos)
         + " at "
         + tail(n);
@@ -131,7 +131,7 @@ final class ClientReasonText {
   }
 
   static String brokerAway() {
-    return "the MQTT broker is away, so the client cannot be heard";
+    return "the MQTT broker is away, so the client's heartbeats cannot arrive";
   }
 
   static String mayBeElsewhere() {
@@ -139,11 +139,11 @@ final class ClientReasonText {
   }
 
   static String neverCame() {
-    return "is expected, but no beat has arrived";
+    return "is expected, but no heartbeat has arrived";
   }
 
   static String goodbye() {
-    return "said goodbye";
+    return "shut down gracefully";
   }
 
   static String gone(String how) {
@@ -152,7 +152,8 @@ final class ClientReasonText {
 
   // A node cannot tell a peer's crash from a partition, so the text claims neither.
   static String maybePartitioned(boolean takenOver) {
-    return "; no beat received since " + (takenOver ? "the takeover" : "a node became unreachable");
+    return "; no heartbeat received since "
+        + (takenOver ? "the failover" : "a node became unreachable");
   }
 
   static String sentAway() {
@@ -174,7 +175,9 @@ final class ClientReasonText {
     return article(n)
         + " interval: "
         + n.beatsMissed
-        + (n.beatsMissed == 1 ? " beat missed, earlier loss " : " beats missed, earlier loss ")
+        + (n.beatsMissed == 1
+            ? " heartbeat missed, earlier loss "
+            : " heartbeats missed, earlier loss ")
         + number(n.lossRate * 100)
         + " %, phi "
         + number(n.phi);

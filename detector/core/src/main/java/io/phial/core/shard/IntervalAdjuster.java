@@ -203,8 +203,8 @@ public final class IntervalAdjuster {
     }
     if (!clients.is(row, RowFlags.DECLARED) && !clients.jobs().contains(row)) {
       return RowFlags.cadence(storage.flags(row)) >= IntervalLearner.KNOWN
-          ? "learned from its beats"
-          : "assumed until enough beats have arrived";
+          ? "learned from its heartbeats"
+          : "assumed until enough heartbeats have arrived";
     }
     if (!preferences.chosen()) {
       int limit = preferences.natLimitSeconds();

@@ -107,7 +107,7 @@ public final class IntervalRule {
     double loss = lossFactor(profile, preferences, lossRate);
     if (loss > 1) {
       text.append(
-          String.format(Locale.ROOT, ", / %.1f for %.0f %% beat loss", loss, lossRate * 100));
+          String.format(Locale.ROOT, ", / %.1f for %.0f %% heartbeat loss", loss, lossRate * 100));
     }
     double wanted = baseNanos(profile, preferences) / loss;
     if (wanted < shortest(profile)) {

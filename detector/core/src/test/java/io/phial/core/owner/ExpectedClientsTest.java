@@ -84,7 +84,7 @@ class ExpectedClientsTest {
     expectFor(8, f.n2);
     Shard shard = f.n2.owner.shard();
     assertThat(shard.snapshot(shard.rowOf(ID), f.now).reason())
-        .isEqualTo("is expected, but no beat has arrived");
+        .isEqualTo("is expected, but no heartbeat has arrived");
     assertThat(f.verdicts()).containsExactly(DEAD);
   }
 

@@ -73,7 +73,7 @@ class AnnouncementTest {
     f.pass(35 * SECOND);
     ClientSnapshot snapshot = f.shard.snapshot(row, f.now);
     assertThat(snapshot.reason())
-        .isEqualTo("announced silence ends in 25s; then expected at a 1s interval");
+        .isEqualTo("planned pause ends in 25s; then expected at a 1s interval");
     assertThat(snapshot.phi()).isZero();
     assertThat(snapshot.suspectInNanos()).isGreaterThan(26 * SECOND);
     f.pass(25 * SECOND + 900 * MILLI);

@@ -50,7 +50,7 @@ class BeatStatisticsTest {
     assertThat(fixture.last().reason()).startsWith("restarted after ").contains("(was DEAD)");
     passUntil(row, Verdict.DEAD);
     fixture.register(udp("a", 3).withIncarnation(2));
-    assertThat(fixture.last().reason()).startsWith("beats resumed after ");
+    assertThat(fixture.last().reason()).startsWith("heartbeats resumed after ");
   }
 
   @Test

@@ -397,7 +397,7 @@ class BlindPeriodsTest {
     f.shard.blind().onNodeLost(f.now);
     assertDeadIn(row, 3 + 3);
     assertThat(f.shard.mayBePartitioned(row)).isTrue();
-    assertThat(f.last().reason()).contains("no beat received since");
+    assertThat(f.last().reason()).contains("no heartbeat received since");
   }
 
   @ParameterizedTest

@@ -56,7 +56,7 @@ class ShardTest {
     assertThat(f.changes.get(2).phi()).isGreaterThanOrEqualTo(8);
     assertThat(f.changes.get(2).reason())
         .matches(
-            "silent for \\d+(\\.\\d\\d?)?s at a 1s interval: \\d+ beats missed, earlier loss 0\\.0 %, phi"
+            "silent for \\d+(\\.\\d\\d?)?s at a 1s interval: \\d+ heartbeats missed, earlier loss 0\\.0 %, phi"
                 + " \\d+\\.\\d");
   }
 
@@ -68,7 +68,7 @@ class ShardTest {
     f.shard.onBeat(row, sequence, f.now);
     assertThat(f.verdicts("a")).containsExactly(ALIVE, SUSPECT, ALIVE);
     assertThat(f.last().reason())
-        .isEqualTo("beats resumed after 3.9s of silence (was SUSPECT) at a 1s interval");
+        .isEqualTo("heartbeats resumed after 3.9s of silence (was SUSPECT) at a 1s interval");
   }
 
   @Test
@@ -117,7 +117,7 @@ class ShardTest {
     assertThat(f.last().to()).isEqualTo(SUSPECT);
     assertThat(f.last().evidence()).isEqualTo(Evidence.CONNECTION_CLOSED);
     assertThat(f.last().reason())
-        .startsWith("connection closed without a goodbye 300ms after its last beat");
+        .startsWith("connection closed without a graceful shutdown 300ms after its last heartbeat");
     f.pass(2_900 * MILLI);
     assertThat(f.last().to()).isEqualTo(SUSPECT);
     f.pass(200 * MILLI);
@@ -481,12 +481,12 @@ class ShardTest {
     ClientSnapshot snapshot = f.shard.snapshot(row, f.now);
     assertThat(snapshot.reason())
         .isEqualTo(
-            "last beat 500ms ago at a 1s interval: 0 beats missed, earlier loss 0.0 %, phi 0.0");
+            "last heartbeat 500ms ago at a 1s interval: 0 heartbeats missed, earlier loss 0.0 %, phi 0.0");
     assertThat(snapshot.suspectInNanos()).isPositive().isLessThan(snapshot.deadInNanos());
     assertThat(snapshot.deadInNanos()).isGreaterThanOrEqualTo(3_500 * MILLI);
     f.shard.onGoodbye(row, f.now);
     assertThat(f.shard.snapshot(row, f.now).deadInNanos()).isNegative();
-    assertThat(f.shard.snapshot(row, f.now).reason()).isEqualTo("said goodbye");
+    assertThat(f.shard.snapshot(row, f.now).reason()).isEqualTo("shut down gracefully");
   }
 
   @Test

@@ -17,11 +17,11 @@ final class LocalHealth {
     /** The node stalled or was cut off, and must complete round trips with most observers. */
     RECOVERING(2, "this node stalled or was cut off and is waiting for other nodes to answer"),
     /** The node hears none of the peers it observes. */
-    DEAF(3, "this node hears none of the nodes that it observes"),
+    DEAF(3, "this node gets no heartbeats from the nodes that it monitors"),
     /** The node loses more than half of its incoming beats. */
     LOSSY(4, "this node loses more than half of the heartbeats from other nodes"),
     /** Fewer than half of the observers that the node hears echo its beats. */
-    MUTE(5, "this node hears other nodes, but most of them do not hear it");
+    MUTE(5, "this node gets heartbeats from other nodes, but most of them get none from it");
 
     final int code;
     final String reason;

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class NodeReasonText {
   private static final String REFUSED = "evidence: probe refused";
 
-  private static final String SAID_GOODBYE = "said goodbye";
+  private static final String SAID_GOODBYE = "shut down gracefully";
 
   private NodeReasonText() {}
 
@@ -32,7 +32,7 @@ final class NodeReasonText {
         + tally.refused
         + " of "
         + tally.eligible
-        + " observers; "
+        + " monitoring nodes; "
         + silence(options, subject, nowNanos)
         + "; "
         + who
@@ -43,14 +43,14 @@ final class NodeReasonText {
   static String acquitted(
       RosterEntry subject, @Nullable String voucher, String self, long nowNanos) {
     if (voucher != null && !voucher.equals(self)) {
-      return voucher + " still receives its beats" + quiet(subject, nowNanos);
+      return voucher + " still receives its heartbeats" + quiet(subject, nowNanos);
     }
-    return voucher == null ? "no observer suspects it any more" : "beats resumed";
+    return voucher == null ? "no node suspects it any more" : "heartbeats resumed";
   }
 
   private static String quiet(RosterEntry subject, long nowNanos) {
     long silence = subject.silenceNanos(nowNanos);
-    return silence < 0 ? "" : " (not heard here for " + DurationText.rounded(silence) + ")";
+    return silence < 0 ? "" : " (silent here for " + DurationText.rounded(silence) + ")";
   }
 
   static String unanswered() {
@@ -76,7 +76,7 @@ final class NodeReasonText {
   }
 
   static String beatsAgain(long silenceNanos) {
-    return "beats resumed after " + DurationText.rounded(silenceNanos) + " of silence";
+    return "heartbeats resumed after " + DurationText.rounded(silenceNanos) + " of silence";
   }
 
   static String told(Rumour.Verdict verdict, String by) {
@@ -87,7 +87,7 @@ final class NodeReasonText {
         + DurationText.rounded(verdict.silenceMillis() * 1_000_000)
         + "; "
         + verdict.observers()
-        + " observers agree; evidence: "
+        + " nodes agree; evidence: "
         + name(verdict.kind())
         + "; reported by "
         + by;
@@ -103,16 +103,16 @@ final class NodeReasonText {
 
   static String lossy(int lossPercent, int callers, int eligible) {
     return lossPercent
-        + " % of its beats to this node are lost; "
+        + " % of its heartbeats to this node are lost; "
         + callers
         + " of "
         + eligible
-        + " observers lose most of them";
+        + " monitoring nodes lose most of them";
   }
 
   static String lossy(Rumour.Lossy rumour, String by) {
     return rumour.observers()
-        + " observers lose most of its beats, "
+        + " nodes lose most of its heartbeats, "
         + rumour.lossPercent()
         + " % at "
         + rumour.observer()
@@ -121,15 +121,15 @@ final class NodeReasonText {
   }
 
   static String lossyNoMore(int lossPercent) {
-    return "most of its beats arrive again, with " + lossPercent + " % loss at this node";
+    return "most of its heartbeats arrive again, with " + lossPercent + " % loss at this node";
   }
 
   static String lossyNoMore(String by) {
-    return "most of its beats arrive again; reported by " + by;
+    return "most of its heartbeats arrive again; reported by " + by;
   }
 
   static String lossyForgotten() {
-    return "observers no longer report lost beats";
+    return "other nodes no longer report lost heartbeats";
   }
 
   static String pausing(long steadyNanos) {
@@ -170,7 +170,7 @@ final class NodeReasonText {
     long missed = silence / options.intervalNanos();
     return String.format(
         Locale.ROOT,
-        "silent for %s, expected a beat every %s, %d missed",
+        "silent for %s, expected a heartbeat every %s, %d missed",
         DurationText.rounded(silence),
         DurationText.exact(options.intervalNanos()),
         missed);
@@ -181,7 +181,7 @@ final class NodeReasonText {
     String list = String.join(", ", names.subList(0, Math.min(8, names.size())));
     return String.format(
         Locale.ROOT,
-        "%s%s (%d of %d observers, phi %.1f)",
+        "%s%s (%d of %d monitoring nodes, phi %.1f)",
         list,
         names.size() == 1 ? one : several,
         names.size(),

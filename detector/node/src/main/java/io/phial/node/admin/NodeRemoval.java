@@ -35,7 +35,7 @@ public record NodeRemoval(
    */
   public Future<Boolean> declare(String id, String author) {
     List<Row> rows = new ArrayList<>(replicatedStore.remove(QuorumMembers.KIND, id, author));
-    rows.add(AdminWriter.record(replicatedStore, id, "declares node " + id + " gone", author));
+    rows.add(AdminWriter.record(replicatedStore, id, "forgets node " + id, author));
     return replicatedStore
         .awaitDurable(rows, ReplicatedStore.Quorum.TWO_OR_ONE)
         .compose(durable -> retireAlerts.apply(id).otherwise(false));

@@ -252,7 +252,7 @@ final class AlertStore {
     try {
       return fact == null ? null : Json.decode(fact.text().details().getBytes(UTF_8), type);
     } catch (IllegalArgumentException e) {
-      LOG.warn("ignoring an unreadable fact about the alerts: {}", e.getMessage());
+      LOG.warn("ignoring an unreadable record about the alerts: {}", e.getMessage());
       return null;
     }
   }

@@ -368,7 +368,7 @@ record ReceiverMessages(
     String who = alert.kind() == Alert.Kind.MANY ? "at least one client " : "";
     return switch (alert.ending()) {
       case RECOVERED -> "";
-      case LEFT -> who + "has said goodbye, and was not seen well before";
+      case LEFT -> who + "has shut down gracefully without recovering";
       case MINIMUM_MET -> "has its minimum again, but some members are still failing";
       case LEFT_TO_MINIMUM -> who + "has not come back; only the minimum of its group counts now";
       case MACHINE_REMOVED -> who + "has not come back, and its machine no longer exists";

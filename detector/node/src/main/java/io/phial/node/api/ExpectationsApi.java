@@ -112,7 +112,7 @@ public final class ExpectationsApi {
     boolean mayMeanNode = rights.admin() || rights.equals(Rights.ALL);
     if (!removed && !retired && mayMeanNode && nodeRemoval.isLive(id)) {
       return Future.succeededFuture(
-          new Outcome(409, "node " + id + " is ALIVE; only a silent node can be declared gone"));
+          new Outcome(409, "node " + id + " is ALIVE; only a silent node can be forgotten"));
     }
     return retireAlerts
         .apply(id, rights)
@@ -128,7 +128,7 @@ public final class ExpectationsApi {
   private Future<Outcome> declareGone(HttpServerRequest request, String id, Rights rights) {
     return nodeRemoval
         .declare(id, AdminApi.author(request, rights).name())
-        .onSuccess(alerted -> AdminApi.audit(request, rights, "declares node " + id + " gone"))
+        .onSuccess(alerted -> AdminApi.audit(request, rights, "forgets node " + id))
         .map(alerted -> forgotten(false, false, alerted, true));
   }
 

@@ -67,7 +67,7 @@ enum Replacement {
             ? "As a probe, its own reports would be refused"
             : isJob
                 ? "This schedule would replace its own"
-                : "As a job, each of its beats would count as a run";
+                : "As a job, each of its heartbeats would count as a run";
     String what = isJob ? "job that reports its runs" : "service that sends its own heartbeats";
     return problem("client", client.id(), " is a " + what + ". " + loss);
   }

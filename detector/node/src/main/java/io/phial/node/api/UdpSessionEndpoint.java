@@ -43,7 +43,7 @@ final class UdpSessionEndpoint {
       throws InvalidParameterException {
     if (udp.isOff()) {
       throw new InvalidParameterException(
-          "this node's udp.port is off; send beats over TCP or HTTP");
+          "this node's udp.port is off; send heartbeats over TCP or HTTP");
     }
     Hello hello = hello(parameters);
     String tooLong = issuer.ceilingProblem(hello);

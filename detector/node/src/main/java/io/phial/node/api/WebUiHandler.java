@@ -151,7 +151,7 @@ public final class WebUiHandler {
   private static Future<WebUiFile> load(String name) {
     return Vertx.currentContext()
         .executeBlocking(() -> WebUiFile.read(name), false)
-        .onFailure(cause -> LOG.error("cannot read {} of the live page", name, cause));
+        .onFailure(cause -> LOG.error("cannot read {} of the dashboard", name, cause));
   }
 
   private static void send(HttpServerRequest request, WebUiFile file, List<String> nodes) {

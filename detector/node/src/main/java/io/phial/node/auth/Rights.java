@@ -156,7 +156,7 @@ public record Rights(
 
   /** Returns what to add to the refusal of a beat; may be empty. */
   public String beatHint() {
-    return pod.isEmpty() ? "" : "; a pod's token speaks only for NAMESPACE/WORKLOAD/POD";
+    return pod.isEmpty() ? "" : "; a pod's token is valid only for NAMESPACE/WORKLOAD/POD";
   }
 
   /** Says why these rights have ended, such as "has expired", or returns null if they hold. */

@@ -286,7 +286,7 @@ final class ApiOptions {
   private InputStream send(HttpURLConnection request) throws IOException {
     int status = status(request);
     if (status < 0) {
-      throw new IOException(api + " does not speak HTTP" + ADVICE);
+      throw new IOException(api + " does not answer with HTTP" + ADVICE);
     }
     if (status == 200) {
       return request.getInputStream();

@@ -25,7 +25,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** Runs a client, for experiments and scripts. */
-@Command(name = "beat", description = "Send heartbeats until Ctrl-C, then send a goodbye.")
+@Command(name = "beat", description = "Send heartbeats until Ctrl-C, then shut down gracefully.")
 final class BeatCommand implements Callable<Integer> {
   private static final long POLL_MILLIS = 20;
 
@@ -162,7 +162,7 @@ final class BeatCommand implements Callable<Integer> {
       if (count > 0 && System.nanoTime() - begun > nanosMax) {
         spec.commandLine()
             .getErr()
-            .println("beats took too long: " + ClientOptions.problem(client.status()));
+            .println("heartbeats took too long: " + ClientOptions.problem(client.status()));
         return false;
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
@@ -185,7 +185,7 @@ final class BeatCommand implements Callable<Integer> {
 
     @Override
     public void onRegistered(Endpoint node, Duration interval) {
-      note("registered at " + node + ", beats every " + DurationText.exact(interval));
+      note("registered at " + node + ", heartbeats every " + DurationText.exact(interval));
     }
 
     @Override
@@ -195,7 +195,7 @@ final class BeatCommand implements Callable<Integer> {
         return; // The next attempt tells why.
       }
       if (client.status().registered()) {
-        note(node + " left " + unacknowledged + " beats unanswered");
+        note(node + " left " + unacknowledged + " heartbeats unanswered");
       } else if (!AccessErrorText.isRefusal(client.status().problem())) {
         note(ClientOptions.problem(client.status()));
       }
@@ -203,7 +203,7 @@ final class BeatCommand implements Callable<Integer> {
 
     @Override
     public void onRedirected(Endpoint from, Endpoint to) {
-      note("beats go to " + to + " instead of " + from);
+      note("heartbeats go to " + to + " instead of " + from);
     }
 
     @Override

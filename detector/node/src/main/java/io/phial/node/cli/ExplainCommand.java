@@ -30,8 +30,8 @@ final class ExplainCommand extends QueryCommand {
       ClientOrNode subject, Map<String, String> paragraphs, Terminal terminal) {
     StringBuilder text = new StringBuilder(subject.headline(terminal)).append(".\n\n");
     paragraphs.forEach((topic, sentences) ->
-        text.append(terminal.bold(Explanation.capitalized(topic)))
-            .append(" ".repeat(LABEL_WIDTH - topic.length()))
+        text.append(terminal.bold(label(topic)))
+            .append(" ".repeat(LABEL_WIDTH - label(topic).length()))
             .append(
                 sentences
                     .lines()
@@ -39,5 +39,14 @@ final class ExplainCommand extends QueryCommand {
                     .collect(Collectors.joining("\n" + " ".repeat(LABEL_WIDTH))))
             .append('\n'));
     return text + ClientsCommand.history(subject.row(), terminal);
+  }
+
+  /** The topics are fields of the JSON output, so they keep their names there. */
+  private static String label(String topic) {
+    return switch (topic) {
+      case "beats" -> "Contact";
+      case "blind" -> "Gap";
+      default -> Explanation.capitalized(topic);
+    };
   }
 }

@@ -15,7 +15,7 @@ final class Explanation {
         "why",
         sentence(reason)
             + (reason.contains("phi ")
-                ? " Phi measures suspicion: at 3, one healthy beat in 1,000 is this late."
+                ? " Phi measures suspicion: at 3, one healthy heartbeat in 1,000 is this late."
                 : ""));
     if (subject.kind() == ClientOrNode.Kind.node) {
       addNode(paragraphs, subject.row(), subject.cluster());
@@ -46,7 +46,7 @@ final class Explanation {
     if (!isJob(client) || client.has("deadlineMs")) {
       paragraphs.put(
           "interval",
-          (isJob(client) ? "At most %s between runs (%s)." : "One beat every %s (%s).")
+          (isJob(client) ? "At most %s between runs (%s)." : "One heartbeat every %s (%s).")
               .formatted(client.duration("intervalMs"), client.text("intervalReason")));
     }
     paragraphs.put(
@@ -119,7 +119,7 @@ final class Explanation {
     } else if (!client.has("deadInMs")) {
       return "It has no schedule, so only a failed run makes it DEAD.";
     }
-    String sign = isJob(client) ? "A successful run" : "One beat";
+    String sign = isJob(client) ? "A successful run" : "One heartbeat";
     String beat = verdict.equals("ALIVE") ? "" : sign + " makes it ALIVE. ";
     if (client.number("deadInMs") < 0) {
       return beat + "Its deadline has passed, so it is about to become DEAD.";
@@ -130,7 +130,7 @@ final class Explanation {
         + (suspect.isEmpty() ? "" : "SUSPECT in " + suspect + " and ")
         + "DEAD in "
         + client.duration("deadInMs")
-        + (client.has("blind") ? ", or later if the blind time goes on." : ".");
+        + (client.has("blind") ? ", or later if the monitoring gap goes on." : ".");
   }
 
   private static void addNode(Map<String, String> paragraphs, JsonFields node, JsonFields cluster) {
@@ -139,9 +139,8 @@ final class Explanation {
     }
     paragraphs.put("next", nextForNode(node.text("state")));
     paragraphs.put("beats", contact(node, cluster.text("self")));
-    paragraphs.put(
-        "clients",
-        "It owns " + node.text("slots") + " of the 4096 slots that clients are spread over.");
+    long percent = Math.round(100.0 * node.number("slots") / 4096);
+    paragraphs.put("clients", "It monitors about " + percent + " % of the clients.");
     cluster
         .list("problems")
         .forEach(
@@ -150,7 +149,7 @@ final class Explanation {
 
   private static String contact(JsonFields node, String self) {
     if (node.text("id").equals(self)) {
-      return "This is the node's own view. Use --node to ask another node about it.";
+      return "This is what the node says of itself. Use --node to ask another node about it.";
     }
     String silence = node.duration("silenceMs");
     String roundTrip = node.duration("roundTripMs");
@@ -158,20 +157,20 @@ final class Explanation {
         + self
         + (silence.isEmpty()
             ? " has no direct message from it."
-            : " last heard it " + silence + " ago.")
+            : " got its last message " + silence + " ago.")
         + (roundTrip.isEmpty() ? "" : " The last round trip took " + roundTrip + ".");
   }
 
   private static String nextForNode(String state) {
     return switch (state) {
       case "ALIVE" ->
-          "If it falls silent, it becomes UNREACHABLE after about three missed beats"
+          "If it falls silent, it becomes UNREACHABLE after about three missed heartbeats"
               + " (member.interval). A crash is found sooner.";
       case "SUSPECT" ->
-          "It becomes UNREACHABLE if most of its observers agree, and ALIVE if one still hears it.";
+          "It becomes UNREACHABLE if most of the nodes that monitor it agree, and ALIVE if one still gets its heartbeats.";
       case "UNREACHABLE" ->
-          "It becomes ALIVE when its beats arrive steadily again. It becomes DEAD if it stays silent for"
-              + " member.stability, two observers accuse it, and a majority of the nodes is reachable.";
+          "It becomes ALIVE when its heartbeats arrive steadily again. It becomes DEAD if it stays silent for"
+              + " member.stability, two nodes report it as silent, and a majority of the nodes is reachable.";
       case "DEAD", "LEFT" ->
           "The other nodes take over its clients. It becomes ALIVE if it joins again.";
       default -> "It becomes ALIVE if it joins again.";

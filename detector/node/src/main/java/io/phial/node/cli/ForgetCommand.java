@@ -10,8 +10,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "forget",
     description = {
-      "Stop expecting a client or a group, and retire a job or a DEAD service with its alert.",
-      "With the admin right, also declare that a silent node will not return."
+      "Stop expecting a client or a group, and forget a job or a DEAD service with its alert.",
+      "With the admin right, also forget a silent node that will not return."
     })
 final class ForgetCommand extends QueryCommand {
 
@@ -22,7 +22,7 @@ final class ForgetCommand extends QueryCommand {
       names = "--all",
       description =
           "Take ID as a prefix, such as shop/, and free all its room: remove its expectations, jobs,"
-              + " mutes and sign-ins, and retire its services. Needs the admin right.")
+              + " mutes and sign-ins, and forget its services. Needs the admin right.")
   private boolean isAll;
 
   @Override
@@ -32,7 +32,7 @@ final class ForgetCommand extends QueryCommand {
       output.print(
           freed,
           terminal ->
-              "forgot all of %s (expectations, jobs, mutes and sign-ins: %s); its services are LEFT until they beat again\n"
+              "forgot all of %s (expectations, jobs, mutes and sign-ins: %s); its services are LEFT until their next heartbeat\n"
                   .formatted(Terminal.escape(id), freed.text("removed")));
       return Main.OK;
     }
@@ -40,7 +40,8 @@ final class ForgetCommand extends QueryCommand {
     String name = Terminal.escape(id);
     if (answer.is("gone")) {
       output.print(
-          answer, terminal -> "node " + name + " is gone, and no longer counts for the majority\n");
+          answer,
+          terminal -> "node " + name + " is forgotten, and no longer counts for the majority\n");
       return Main.OK;
     }
     if (!answer.is("removed") && !answer.is("retired") && !answer.is("alerted")) {
@@ -53,7 +54,7 @@ final class ForgetCommand extends QueryCommand {
         answer,
         terminal ->
             (answer.is("removed") ? name + " is no longer expected\n" : "")
-                + (answer.is("retired") ? name + " is retired and now LEFT\n" : "")
+                + (answer.is("retired") ? name + " is forgotten and now LEFT\n" : "")
                 + (answer.is("alerted") ? "no alert waits for " + name + " to come back\n" : ""));
     return Main.OK;
   }

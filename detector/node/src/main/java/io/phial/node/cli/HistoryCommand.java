@@ -218,7 +218,7 @@ final class HistoryCommand extends QueryCommand {
           length(gap.number("to") - gap.number("from")),
           switch (gap.text("cause")) {
             case "DOWN" -> "no node was running";
-            case "BLIND" -> "Phial could not hear its clients";
+            case "BLIND" -> "Phial had a monitoring gap";
             case "LOST" -> "a node dropped history, because its disk did not keep up";
             case "PRUNED" -> "the history does not reach back this far";
             default -> gap.text("cause");

@@ -91,7 +91,7 @@ final class NodeCommand implements Callable<Integer> {
           .log("node starting");
       loaded.warnings().forEach(LOG::warn);
       if (config.delivery().receivers().isEmpty()) {
-        LOG.warn("alerts.receivers is empty, so alerts show only on the page and in the API");
+        LOG.warn("alerts.receivers is empty, so alerts show only on the dashboard and in the API");
       }
       prepareDataDirectory(loaded);
       return run(config, source, logging);

@@ -76,7 +76,7 @@ final class RestoreCommand implements Callable<Integer> {
           .println(
               "WARN node "
                   + Terminal.escape(header.node())
-                  + " had not caught up with most other nodes, so its backup may lack some changes");
+                  + " had not received the data of most other nodes, so its backup may lack some changes");
     }
   }
 }

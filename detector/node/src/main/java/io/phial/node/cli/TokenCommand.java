@@ -43,7 +43,7 @@ final class TokenCommand implements Callable<Integer> {
   @Option(
       names = "--beat",
       paramLabel = "PREFIX",
-      description = "Allow heartbeats and goodbyes for these ids. Repeatable.")
+      description = "Allow heartbeats and graceful shutdowns for these ids. Repeatable.")
   private List<String> beat = new ArrayList<>();
 
   @Option(

@@ -48,7 +48,7 @@ public record AlertReceiver(
               "prefix",
               Type.TEXT,
               "shop/",
-              "It hears only of the ids with this prefix. Default: of all, and of Phial's own problems."),
+              "It is notified only of the ids with this prefix. Default: of all, and of Phial's own problems."),
           new Field("user", Type.TEXT, "phial", "For basic authentication."),
           new Field("password", Type.SECRET, "secret", "For basic authentication."),
           new Field(

@@ -53,7 +53,7 @@ final class ProfileSettings {
           "detection-target",
           ValueTypes.duration("100ms", "7d"),
           List.of("4s", "6s", "4m", "20m"),
-          "Desired time from the last beat to DEAD. The node derives from it the interval"
+          "Desired time from the last heartbeat to DEAD. The node derives from it the interval"
               + " of clients that declare none.");
   static final Key<Double> SUSPECT_PHI =
       key(
@@ -107,7 +107,7 @@ final class ProfileSettings {
           "payload-bytes-max",
           ValueTypes.integer(0, 4096),
           List.of("64", "256", "256", "256"),
-          "Longest payload that a beat may carry.");
+          "Longest payload that a heartbeat may carry.");
   static final Key<Integer> LOAD_PRIORITY =
       key(
           "load-priority",

@@ -28,7 +28,7 @@ public record RecurringMute(Place place, String id, Cron starts, Duration length
                   "id",
                   Type.TEXT,
                   "shop/",
-                  "The id or the prefix whose alerts nobody hears of, or `*` for all."),
+                  "The id or the prefix whose alerts are not sent, or `*` for all."),
               DeclaredExpectation.CRON,
               DeclaredExpectation.ON_CALENDAR,
               DeclaredExpectation.ZONE,

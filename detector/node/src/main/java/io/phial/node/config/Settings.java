@@ -66,7 +66,7 @@ public final class Settings {
       option("node.event-loops", ValueTypes.integer(0, 64), "0")
           .help(
               "Threads that judge clients, 0 for one per processor. More threads take more "
-                  + "beats and more memory. One is enough for 100,000 clients.");
+                  + "heartbeats and more memory. One is enough for 100,000 clients.");
   public static final Setting<Duration> NODE_STOP_TIMEOUT =
       option("node.stop-timeout", ValueTypes.duration("1s", "60s"), "10s")
           .help(
@@ -94,7 +94,7 @@ public final class Settings {
           .alias("--record")
           .help(
               "CSV file to which the node appends client ids and the arrival times of their"
-                  + " beats, up to 80 MB, for `phial-chaos qos --trace`. Empty: no recording.");
+                  + " heartbeats, up to 80 MB, for `phial-chaos qos --trace`. Empty: no recording.");
 
   public static final Setting<String> CLUSTER_NAME =
       option("cluster.name", ValueTypes.label(1, 64), "phial")
@@ -116,8 +116,8 @@ public final class Settings {
   public static final Setting<Duration> CLUSTER_CHECKPOINT =
       option("cluster.checkpoint", ValueTypes.duration("1s", "10m"), "10s")
           .help(
-              "How often the node saves what it has learned about each client's beats. A "
-                  + "shorter time causes more traffic, and gives fresher data after a takeover or "
+              "How often the node saves what it has learned about each client's heartbeats. A "
+                  + "shorter time causes more traffic, and gives fresher data after a failover or "
                   + "restart.");
 
   static final Setting<Integer> GOSSIP_PORT =
@@ -151,12 +151,12 @@ public final class Settings {
           .help("TCP port of the event bus, for other nodes. 0 picks a free one.");
 
   public static final Setting<Integer> TCP_PORT =
-      option("tcp.port", ValueTypes.port(), "7070").help("Port for beats over TCP.");
+      option("tcp.port", ValueTypes.port(), "7070").help("Port for heartbeats over TCP.");
   public static final Setting<Integer> TCP_TLS_PORT =
       option("tcp.tls-port", ValueTypes.port(), "off")
-          .help("Port for beats over TLS. Needs `tls.cert` and `tls.key`.");
+          .help("Port for heartbeats over TLS. Needs `tls.cert` and `tls.key`.");
   public static final Setting<Integer> UDP_PORT =
-      option("udp.port", ValueTypes.port(), "7070").help("Port for beats over UDP.");
+      option("udp.port", ValueTypes.port(), "7070").help("Port for heartbeats over UDP.");
 
   static final Setting<Integer> HTTP_PORT =
       option("http.port", ValueTypes.port(), "8080").help("Port of the HTTP API.");
@@ -218,11 +218,11 @@ public final class Settings {
           .help("PEM file with the certificates to trust for `mqtts`. Empty: those of the JVM.");
   static final Setting<List<TopicPattern>> BROKER_TOPICS =
       option("mqtt.broker.topics", ValueTypes.topics(TopicPattern.Kind.BEATS), "")
-          .help("Topics whose messages count as beats. Example: `tele/{id}/# interval=5m`.");
+          .help("Topics whose messages count as heartbeats. Example: `tele/{id}/# interval=5m`.");
   static final Setting<List<TopicPattern>> BROKER_WILL_TOPICS =
       option("mqtt.broker.will-topics", ValueTypes.topics(TopicPattern.Kind.WILLS), "")
           .help(
-              "Topics on which the broker announces that a device is offline. Example: "
+              "Topics on which the broker reports that a device is offline. Example: "
                   + "`tele/{id}/LWT payload=Offline online=Online`.");
   static final Setting<List<TopicPattern>> BROKER_IGNORE_TOPICS =
       option("mqtt.broker.ignore-topics", ValueTypes.topics(TopicPattern.Kind.IGNORED), "")
@@ -279,7 +279,7 @@ public final class Settings {
   public static final Setting<String> AUTH_SIGN_IN_CLIENT =
       option("auth.sign-in-client", ValueTypes.credential(), "")
           .help(
-              "OAuth client id of Phial's page at the first of `auth.issuers`. It adds a "
+              "OAuth client id of the dashboard at the first of `auth.issuers`. It adds a "
                   + "sign-in button, and needs `http.public-url`. Register that URL plus "
                   + "`/signed-in` as the redirect URI.");
   static final Setting<String> AUTH_SIGN_IN_SECRET_FILE =
@@ -288,15 +288,15 @@ public final class Settings {
   static final Setting<String> AUTH_KUBERNETES_JWKS =
       option("auth.kubernetes-jwks", ValueTypes.keyLocation(), "")
           .help(
-              "Public keys of service account tokens, which may beat for their pod and read"
+              "Public keys of service account tokens, which may send heartbeats for their pod and read"
                   + " `<namespace>/`. Usually `https://kubernetes.default.svc/openid/v1/jwks`.");
   static final Setting<List<String>> AUTH_KUBERNETES_DELEGATES =
       option("auth.kubernetes-delegates", ValueTypes.serviceAccounts(256), "")
-          .help("Service accounts that may beat for every id under `<namespace>/`.");
+          .help("Service accounts that may send heartbeats for every id under `<namespace>/`.");
   static final Setting<String> AUTH_KUBERNETES_CONTROLLER =
       option("auth.kubernetes-controller", ValueTypes.serviceAccount(), "")
           .help(
-              "The service account of Phial's controller. It may read, expect and beat for every id.");
+              "The service account of Phial's controller. It may read, expect and send heartbeats for every id.");
   static final Setting<Boolean> AUTH_OPEN =
       option("auth.open", ValueTypes.truth(), "false")
           .help(
@@ -356,12 +356,12 @@ public final class Settings {
   static final Setting<String> MACHINES_ACCOUNT =
       option("machines.account", ValueTypes.serviceAccount(), "")
           .help(
-              "Kubernetes service account of the agents that beat for machines. If it is set,"
-                  + " Phial takes the pods of a dark machine, one that has stopped answering, out "
+              "Kubernetes service account of the agents that send heartbeats for Kubernetes nodes. If it is set,"
+                  + " Phial takes the pods of a lost machine, one that has stopped answering, out "
                   + "of their Services.");
   public static final Setting<Boolean> MACHINES_DRY_RUN =
       option("machines.dry-run", ValueTypes.truth(), "false")
-          .help("Report dark machines, but change no pod.");
+          .help("Report lost machines, but change no pod.");
 
   public static final Setting<Duration> ALERTS_CLOSE_AFTER =
       option("alerts.close-after", ValueTypes.duration("0s", "1d"), "5m")
@@ -421,7 +421,7 @@ public final class Settings {
               ValueTypes.duration("20ms", "60s"),
               DurationText.exact(GossipOptions.defaults().intervalNanos()))
           .help(
-              "Time between the beats that nodes send each other. A hung node is noticed "
+              "Time between the heartbeats that nodes send each other. A hung node is noticed "
                   + "after about three intervals. A shorter interval causes more traffic.");
   static final Setting<Integer> MEMBER_OBSERVERS =
       option("member.observers", ValueTypes.integer(2, 16), "4")
@@ -447,7 +447,7 @@ public final class Settings {
       option("clients.max", ValueTypes.integer(0, 50_000_000), "0")
           .help(
               "How many clients may register on this node; 0 allows 819 per MiB of heap above"
-                  + " 64 MiB. A client with long names counts as up to two. Takeovers may exceed "
+                  + " 64 MiB. A client with long names counts as up to two. Failovers may exceed "
                   + "the limit by half. Too high a limit lets a flood exhaust the heap.");
   static final Setting<Integer> CLIENTS_CONNECTIONS_MAX =
       option("clients.connections-max", ValueTypes.integer(0, 1_000_000), "0")
@@ -457,7 +457,7 @@ public final class Settings {
   static final Setting<Double> CLIENTS_SUSPECT_PHI =
       option("clients.suspect-phi", ValueTypes.decimal(1, 16), "4")
           .help(
-              "Phi at which a client is SUSPECT. At 4, up to one beat in 1,000 caused a false"
+              "Phi at which a client is SUSPECT. At 4, up to one heartbeat in 1,000 caused a false"
                   + " alarm in our replays. Higher: fewer false alarms. Lower: faster detection.");
   static final Setting<Double> CLIENTS_DEAD_PHI =
       option("clients.dead-phi", ValueTypes.decimal(1, 1000), "8")
@@ -484,11 +484,11 @@ public final class Settings {
               ValueTypes.duration("10s", DurationText.exact(Profile.SILENCE_NANOS_MAX)),
               DurationText.exact(Profile.USUAL_NANOS_MAX))
           .help(
-              "Longest silence before DEAD, including a pause that a client announces. Unless"
+              "Longest silence before DEAD, including a client's planned pause. Unless"
                   + " you set it below "
                   + DurationText.exact(Profile.USUAL_NANOS_MAX)
                   + ", jobs still follow their schedules, and slower services "
-                  + "keep their timeout or may miss one beat.");
+                  + "keep their timeout or may miss one heartbeat.");
   static final Setting<Duration> CLIENTS_RECONNECT_GRACE =
       option(
               "clients.reconnect-grace",
@@ -514,7 +514,7 @@ public final class Settings {
   static final Setting<Secret> CLIENTS_SECRET =
       option("clients.secret", ValueTypes.hex(), "")
           .help(
-              "Key that authenticates UDP beats, the same on all nodes. Empty: derived from "
+              "Key that authenticates UDP heartbeats, the same on all nodes. Empty: derived from "
                   + "the cluster id in the gossip keys, or else random and kept in `node.data-dir`."
                   + " It may be empty only on loopback, with `auth.open`, or on a single node that "
                   + "has `node.data-dir` and no gossip keys.");

@@ -134,7 +134,7 @@ public final class GossipService implements MembershipSource {
 
   /** Declares a silent node DEAD at an operator's request. */
   public void declareGone(String id) {
-    opened().declareGone(id, "an operator has declared it gone");
+    opened().declareGone(id, "an operator has forgotten it");
   }
 
   /** Says goodbye and closes the port, if it was opened. */

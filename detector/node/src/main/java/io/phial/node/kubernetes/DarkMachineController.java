@@ -180,7 +180,7 @@ final class DarkMachineController {
       decide(machine, null);
       return;
     }
-    String text = "is dark: " + action.text();
+    String text = "is lost: " + action.text();
     try {
       api.addEvent(machine, "Machine " + machine + " " + text);
     } catch (IOException e) {
@@ -231,7 +231,7 @@ final class DarkMachineController {
         alert(
             "dark:" + machine,
             machine,
-            "seems dark, but Phial does not act: " + why,
+            "seems lost, but Phial does not act: " + why,
             List.of(),
             false);
     Notice before = holds.put(machine, new Notice(alert, uptimeMillis.getAsLong()));

@@ -106,8 +106,8 @@ public final class DarkMachineService implements HealthSurveyCollector.Machines 
         name ->
             vertx.executeBlocking(() -> Buffer.buffer(probeHere(name.toString()).name()), false));
     bus.listen(DECISION, body -> onDecision(Json.decode(body.getBytes(), Decision.class)));
-    repeat(this::refresh, REFRESH_MILLIS, "cannot list the machines of Kubernetes");
-    repeat(this::tick, TICK_MILLIS, "cannot look for dark machines");
+    repeat(this::refresh, REFRESH_MILLIS, "cannot list the Kubernetes nodes");
+    repeat(this::tick, TICK_MILLIS, "cannot look for lost machines");
   }
 
   /** Stops, also in the middle of an action. */
@@ -161,7 +161,7 @@ public final class DarkMachineService implements HealthSurveyCollector.Machines 
     machinesAtMillis = askedAtMillis;
     probes.refresh(machines.values().stream().map(Machine::kubelet).toList());
     show(
-        "this node cannot connect to some kubelets, so it could not confirm that they are dark",
+        "this node cannot connect to some kubelets, so it could not confirm that their machines are lost",
         (name, machine) -> !probes.couldReach(machine.kubelet()));
   }
 
@@ -195,7 +195,7 @@ public final class DarkMachineService implements HealthSurveyCollector.Machines 
     }
     boolean isComplete = !list.partial() && uptimeMillis() > DarkMachineRules.WINDOW_MILLIS;
     show(
-        "some machines have no agent, so Phial would not notice if they went dark",
+        "some Kubernetes nodes have no agent, so Phial would not notice if they were lost",
         (name, machine) ->
             isDeciding
                 && isComplete

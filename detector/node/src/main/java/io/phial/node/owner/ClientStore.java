@@ -365,7 +365,7 @@ public final class ClientStore {
             isFirst
                 ? readFirst(load, slots)
                 : readPages(load, slots.stream().toArray(), List.of(), true))
-        .onFailure(cause -> LOG.warn("takeover is waiting for a disk: {}", cause.toString()))
+        .onFailure(cause -> LOG.warn("failover is waiting for a disk: {}", cause.toString()))
         .onComplete(done -> takeover.run((it, now) -> it.onReadEnded(load, now)));
   }
 
@@ -380,7 +380,7 @@ public final class ClientStore {
           return readPages(
               load, slots.stream().toArray(), timings, replicatedStore.areEnough(answered));
         })
-        .onSuccess(done -> LOG.info("takeover slots={}", slots.cardinality()));
+        .onSuccess(done -> LOG.info("failover slots={}", slots.cardinality()));
   }
 
   private Future<Void> readPages(
@@ -474,7 +474,7 @@ public final class ClientStore {
     return !hasUnreadable
         ? List.of()
         : List.of(
-            "some saved clients are unreadable, and are not watched until they beat; the log names them");
+            "some saved clients are unreadable, and are not watched until their next heartbeat; the log names them");
   }
 
   /** Has one write under way at a time, and keeps only the last timings of a slot. On the loop. */

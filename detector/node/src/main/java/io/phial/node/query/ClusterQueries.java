@@ -131,7 +131,7 @@ public final class ClusterQueries implements NodeQueries {
   private static Future<Buffer> told(Found found) {
     ClientJson row = found.row();
     if (row == null && !found.isWhole()) {
-      return Future.failedFuture("takeover still in progress");
+      return Future.failedFuture("failover still in progress");
     }
     return Future.succeededFuture(row == null ? Buffer.buffer() : Buffer.buffer(Json.encode(row)));
   }
@@ -434,8 +434,12 @@ public final class ClusterQueries implements NodeQueries {
     // a majority can serve its clients, and an outdated one only while another node is ahead.
     boolean others = now.majority();
     String ifMember = hasStarted ? HealthReport.OK : "this node is loading its clients";
-    String ifCurrent = member ? ifMember : "this node is not in the view";
-    checks.put("view", isViewOutdated.getAsBoolean() ? "this node's view is outdated" : ifCurrent);
+    String ifCurrent = member ? ifMember : "this node is not among those that monitor clients";
+    checks.put(
+        "view",
+        isViewOutdated.getAsBoolean()
+            ? "this node has an outdated assignment of clients to nodes"
+            : ifCurrent);
     checks.put(
         "gossip", now.impaired() && others ? "this node has paused judging" : HealthReport.OK);
     checks.put(

@@ -93,10 +93,10 @@ final class NodeLoad {
     int waiting = shards.admission().waiting();
     String effect =
         droppedSteps > 0
-            ? "it drops beats, which delays verdicts"
+            ? "it drops heartbeats, which delays verdicts"
             : waiting > 0
                 ? "about " + waiting + " clients wait to register"
-                : "it reads beats late";
+                : "it reads heartbeats late";
     return List.of(
         new NodeProblem(
             NodeProblem.Cause.OVERLOAD,

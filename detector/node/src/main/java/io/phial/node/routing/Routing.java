@@ -321,7 +321,7 @@ public final class Routing implements ReportSink {
           problems.add(
               new NodeProblem(
                   NodeProblem.Cause.DETOUR,
-                  "reports to node " + stream.peer() + " take a detour through " + stream.relay()));
+                  "reports to node " + stream.peer() + " are relayed through " + stream.relay()));
         } else if (stream.isLate()) {
           problems.add(
               new NodeProblem(
@@ -336,7 +336,7 @@ public final class Routing implements ReportSink {
                 NodeProblem.Cause.STATEMENT_LOST,
                 "in the last "
                     + PROBLEM_NANOS / MINUTE
-                    + " minutes, this node could not pass on a goodbye or another durable report"));
+                    + " minutes, this node could not pass on a graceful shutdown or another report that must be saved"));
       }
     });
     return problems;

@@ -14,7 +14,7 @@ info:
     Every node answers for the whole cluster. Every GET also accepts
     HEAD. Unknown and repeated query parameters are refused. Errors are problem documents
     (RFC 9457). Later versions may add fields to any response. The ping URLs of jobs, under /ping/,
-    follow the convention of healthchecks.io and are not described here. Nor is the page's /sign-in.
+    follow the convention of healthchecks.io and are not described here. Nor is the dashboard's /sign-in.
   license: {name: Apache 2.0, identifier: Apache-2.0}
 servers:
   - {url: /, description: The node that serves this document.}
@@ -302,7 +302,7 @@ paths:
           schema: {type: string}
         - name: live
           in: query
-          description: With `managed-by`. The number of a group's live members, if they send no beats themselves.
+          description: With `managed-by`. The number of a group's live members, if they send no heartbeats themselves.
           schema: {type: integer, minimum: 0, maximum: 100000000}
         - name: fault
           in: query
@@ -310,7 +310,7 @@ paths:
           schema: {type: string}
         - name: failing
           in: query
-          description: With `managed-by`. How many members the fault is about. A chat hears again when that grows.
+          description: With `managed-by`. How many members the fault is about. A chat is notified again when that grows.
           schema: {type: integer, minimum: 0, maximum: 100000000}
         - name: critical
           in: query
@@ -417,10 +417,10 @@ paths:
       operationId: forget
       security: [{token: [expect]}, {certificate: [expect]}, {token: [admin]}, {certificate: [admin]}]
       tags: [clients]
-      summary: Remove an expectation, retire a job or a DEAD service, or declare a node gone
+      summary: Forget an expectation, a job, a DEAD service or a node
       description: >-
         A DEAD client with this id becomes LEFT, whether or not it was expected.
-        If the caller has the admin right and the id is that of a silent node, the node is declared gone instead.
+        If the caller has the admin right and the id is that of a silent node, the node is forgotten instead.
         That needs no majority. A client with the same id then takes a second request.
       responses:
         '200':
@@ -598,7 +598,7 @@ paths:
       operationId: getTrace
       security: [{token: [read]}, {certificate: [read]}]
       tags: [clients]
-      summary: Show a client's beats and phi over the last five minutes
+      summary: Show a client's heartbeats and phi over the last five minutes
       description: >-
         A node always records a limited number of clients. It records any other client from the
         first request on.
@@ -618,7 +618,7 @@ paths:
       - *id
       - name: interval
         in: query
-        description: The time between beats, 10ms to 7d, or between a job's runs, up to 31d. Without it, the node learns a service's interval.
+        description: The time between heartbeats, 10ms to 7d, or between a job's runs, up to 31d. Without it, the node learns a service's interval.
         schema: &jobTime
           type: string
           pattern: &duration '^([0-9]{1,10}(\.[0-9]{1,3})?(ms|s|m|h|d)){1,5}$'
@@ -627,11 +627,11 @@ paths:
       - &grace
         name: grace
         in: query
-        description: The client is DEAD when a beat or a run is this late. For a service, this replaces phi. 10ms to 31d.
+        description: The client is DEAD when a heartbeat or a run is this late. For a service, this replaces phi. 10ms to 31d.
         schema: *jobTime
       - name: quiet
         in: query
-        description: Announces a silence of 10ms to 24h. The next beat ends it. Only for services.
+        description: Starts a planned pause of 10ms to 24h. The next heartbeat ends it. Only for services.
         schema:
           type: string
           pattern: *duration
@@ -699,7 +699,7 @@ paths:
           x-must-be: HOST:PORT or [IPV6]:PORT in at most 64 characters
       - name: service
         in: query
-        description: With `true`, the beat is refused if the id is that of a job. Otherwise it would count as a run.
+        description: With `true`, the heartbeat is refused if the id is that of a job. Otherwise it would count as a run.
         schema: {type: boolean}
       - name: follow
         in: query
@@ -729,12 +729,12 @@ paths:
       operationId: putBeat
       security: [{token: [beat]}, {certificate: [beat]}]
       tags: [beats]
-      summary: Send a beat
+      summary: Send a heartbeat
       description: >-
-        The first beat registers the client, whose id must not begin with `tcp:`. A beat is safe to
+        The first heartbeat registers the client, whose id must not begin with `tcp:`. A heartbeat is safe to
         retry. Any node accepts it and forwards it to the node that monitors the client.
         With `run`, `exit`, `cron`, `tz` or `max-run`, the request is a step of a job's run. A new
-        client without these is a service. For a job, a plain beat is a successful run.
+        client without these is a service. For a job, a plain heartbeat is a successful run.
       requestBody: &payload
         description: >-
           The payload, of any content type. Only the end of a long body is kept. An empty body keeps
@@ -742,7 +742,7 @@ paths:
         content: {application/octet-stream: {}}
       responses: &beatResponses
         '200':
-          description: The beat was counted.
+          description: The heartbeat was counted.
           content: {application/json: {schema: {$ref: 'schemas.yaml#/BeatReply'}}}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -754,17 +754,17 @@ paths:
       operationId: postBeat
       security: [{token: [beat]}, {certificate: [beat]}]
       tags: [beats]
-      summary: Send a beat, for tools that cannot PUT
+      summary: Send a heartbeat, for tools that cannot PUT
       requestBody: *payload
       responses: *beatResponses
     delete:
       operationId: sayGoodbye
       security: [{token: [beat]}, {certificate: [beat]}]
       tags: [beats]
-      summary: Say goodbye, or report a failure
+      summary: Shut down gracefully, or report a failure
       description: >-
-        You can reuse the URL of a beat. Its parameters count only if a failure registers an
-        unknown client. A goodbye retires a job.
+        You can reuse the URL of a heartbeat. Its parameters count only if a failure registers an
+        unknown client. After a graceful shutdown, a job is forgotten.
       parameters:
         - name: failure
           in: query
@@ -796,9 +796,9 @@ paths:
       tags: [beats]
       summary: Send the results of a service's last 64 checks
       description: >-
-        This is no beat, and registers nobody. It may be lost, so repeat it after each beat while
+        This is not a heartbeat, and registers nobody. It may be lost, so repeat it after each heartbeat while
         any of these checks has failed. The answer does not wait for the client's owner, which drops
-        the results of a job, a probe or an unknown id. The answer to the beat tells of that.
+        the results of a job, a probe or an unknown id. The answer to the heartbeat tells of that.
       parameters:
         - {name: id, in: path, required: true, description: "The client's id, percent-encoded.", schema: *idText}
         - name: count
@@ -864,7 +864,7 @@ paths:
       security: [{token: [beat]}, {certificate: [beat]}]
       tags: [beats]
       summary: Register a datagram client and get its key
-      description: Counts as a beat. Under access control, use TLS unless you call from loopback.
+      description: Counts as a heartbeat. Under access control, use TLS unless you call from loopback.
       parameters: [
         {name: id, in: query, required: true, description: 'The id, in ASCII without spaces.',
          schema: {type: string, examples: [shop/sensor-1]}},
@@ -1061,7 +1061,7 @@ paths:
         - name: min
           in: query
           description: >-
-            The group is down while fewer of its clients are up, also after goodbyes. By default, that is the minimum
+            The group is down while fewer of its clients are up, also after graceful shutdowns. By default, that is the minimum
             that was declared for the prefix at each time. Without one, the group is up while any client is.
           schema: {type: integer, minimum: 1, maximum: 10000}
         - name: parts
@@ -1185,7 +1185,7 @@ paths:
       summary: Free all the room of a prefix
       description: >-
         Removes the expectations, jobs, mutes and sign-ins with this prefix, and makes its services LEFT. The room is free
-        a few seconds later. The history stays, and so does what the settings declare. A service that beats again is listed anew.
+        a few seconds later. The history stays, and so does what the settings declare. A service that sends another heartbeat is listed anew.
       responses:
         '200':
           description: The cluster has stored the order.
@@ -1258,7 +1258,7 @@ paths:
       operationId: getBackup
       security: [{token: [admin]}, {certificate: [admin]}]
       tags: [admin]
-      summary: Download all facts and the history, for `phial restore`
+      summary: Download all stored data and the history, for `phial restore`
       description: A node sends two backups at a time. If it cannot finish one, it closes the connection.
       responses:
         '200':
@@ -1289,7 +1289,7 @@ paths:
       operationId: getReadiness
       security: []
       tags: [monitoring]
-      summary: Check that the node is in the view and able to judge
+      summary: Check that the node has joined the cluster and can monitor clients
       description: Losing the shared store or most peers does not make a node unready.
       responses: *healthResponses
 
@@ -1347,7 +1347,7 @@ components:
     OtherKind:
       description: >-
         The request does not fit the client's kind. A service has no runs, a job has no silence or session,
-        and a job with an operator's schedule takes no goodbye.
+        and a job with an operator's schedule refuses a graceful shutdown.
       content: *problem
     UnknownClient:
       description: No client has this id, or the caller may not read it. A node that cannot tell answers 503.
@@ -1359,6 +1359,6 @@ components:
       description: The node is starting, is busy or cannot reach another node. Try again.
       headers:
         Retry-After:
-          description: The seconds to wait. Sent for beats and goodbyes.
+          description: The seconds to wait. Sent for heartbeats and graceful shutdowns.
           schema: {type: integer}
       content: *problem

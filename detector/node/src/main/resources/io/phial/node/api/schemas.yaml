@@ -58,8 +58,8 @@ ClientPage:
     partial:
       type: boolean
       description: >-
-        The list may be incomplete, because a node did not respond within a second, a takeover is
-        running, or the view is partial.
+        The list may be incomplete, because a node did not respond within a second, a failover is
+        running, or some nodes are out of reach.
     clients: {type: array, items: {$ref: '#/Client'}, description: Sorted by id.}
 
 Groups:
@@ -70,8 +70,8 @@ Groups:
     partial:
       type: boolean
       description: >-
-        The counts may be too low, because a node did not respond in time, a takeover is running, or
-        the view is partial.
+        The counts may be too low, because a node did not respond in time, a failover is running, or
+        some nodes are out of reach.
     total: {$ref: '#/Group', description: All clients that match the prefix.}
     groups:
       type: array
@@ -98,7 +98,7 @@ Client:
   required: [id, kind, verdict, health, failing, reason, phi, intervalMs, silenceMs, beats, lossRate, home, slot]
   properties:
     id: {type: string, description: "The id that the client chose, or `tcp:` and its address."}
-    kind: {type: string, enum: [service, job], description: 'A service beats, and a job runs.'}
+    kind: {type: string, enum: [service, job], description: 'A service sends heartbeats, and a job runs.'}
     verdict: {$ref: '#/Verdict', description: The current verdict.}
     reason:
       type: string
@@ -113,21 +113,21 @@ Client:
       type: string
       enum: [UDP, TCP]
       description: TCP for any protocol on top of TCP, also HTTP. See `protocol` for which one. Absent only if `former`.
-    protocol: {type: string, description: "The protocol of its beats if known, such as `http`."}
+    protocol: {type: string, description: "The protocol of its heartbeats if known, such as `http`."}
     intervalMs:
       type: integer
       format: int64
-      description: The agreed or learned time between beats.
+      description: The agreed or learned time between heartbeats.
     graceMs: {type: integer, format: int64, description: How late it may be. Only for jobs and for services with a fixed timeout.}
-    silenceMs: {type: integer, format: int64, description: The time since the last beat.}
-    beats: {type: integer, format: int64, description: The beats since it registered.}
-    lossRate: {type: number, description: "The recent share of lost beats, from 0 to 1."}
+    silenceMs: {type: integer, format: int64, description: The time since the last heartbeat.}
+    beats: {type: integer, format: int64, description: The heartbeats since it registered.}
+    lossRate: {type: number, description: "The recent share of lost heartbeats, from 0 to 1."}
     home: {type: string, description: The node that monitors it.}
     slot: {type: integer, description: "The slot that its id hashes to, from 0 to 4095."}
     payload:
       type: string
       description: >-
-        The latest payload, as text or as Base64 after `base64:`. It survives a takeover or
+        The latest payload, as text or as Base64 after `base64:`. It survives a failover or
         restart only if it is the log of an expected job that is DEAD. Lists omit a job's log of
         over 256 characters.
     duplicateAddresses:
@@ -155,14 +155,14 @@ Client:
       description: >-
         The time until SUSPECT if it stays silent, negative if overdue. Not in lists, and not for
         DEAD or LEFT clients, or for a job without a schedule.
-    deadInMs: {type: integer, format: int64, description: "Like `suspectInMs`, until DEAD. It includes the blind time so far."}
+    deadInMs: {type: integer, format: int64, description: "Like `suspectInMs`, until DEAD. It includes the monitoring gaps so far."}
     deadlineMs:
       type: integer
       format: int64
       description: >-
-        The silence after which it is DEAD, without any blind time. Not in lists, and not for a job
+        The silence after which it is DEAD, without any monitoring gap. Not in lists, and not for a job
         without a schedule.
-    blind: {$ref: '#/BlindTime', description: Present while blind time postpones its DEAD. Not in lists.}
+    blind: {$ref: '#/BlindTime', description: Present while a monitoring gap postpones its DEAD. Not in lists.}
     partial: {type: boolean, description: A node out of reach may know better. Not in lists.}
     history:
       type: array
@@ -170,7 +170,7 @@ Client:
       description: The last five verdicts, oldest first. Not in lists.
 
 BlindTime:
-  description: The time in which the node may not have heard a client.
+  description: A monitoring gap, in which the node may have missed a client's heartbeats.
   type: object
   required: [ms, causes, reason]
   properties:
@@ -203,7 +203,7 @@ History:
   properties:
     partial:
       type: boolean
-      description: True if this node has not caught up, reaches no majority, or its disk is behind.
+      description: True if this node still lacks the data of other nodes, reaches no majority, or its disk is behind.
     keptSince: {type: integer, format: int64, description: Entries from before this Unix time may have been pruned. 0 if none were.}
     next:
       type: string
@@ -238,7 +238,7 @@ HistoryEntry:
     log: {type: string, description: What the run sent. Binary data is Base64 with the prefix `base64:`.}
     caller: {type: string, description: The address that reported the run.}
     author: {type: string, description: The operator who made the change or the mute.}
-    since: {$ref: '#/Time', description: 'When the outage, the failed checks, the incident, the process, the blind time or the loss began.'}
+    since: {$ref: '#/Time', description: 'When the outage, the failed checks, the incident, the process, the monitoring gap or the loss began.'}
     downMs: {type: integer, format: int64, description: 'For a closed alert, as in `Alert`.'}
     outages: {type: integer, description: 'For a closed alert, as in `Alert`.'}
     unknownMs: {type: integer, format: int64, description: 'For a closed alert, as in `Alert`.'}
@@ -246,7 +246,7 @@ HistoryEntry:
     alertKind: {type: string, description: 'As `kind` in `Alert`.'}
     receiver: {type: string, description: The name of the receiver that was told.}
     ending: {type: string, description: Why the alert was closed.}
-    cause: {type: string, description: 'Why the node was blind, as in `BlindTime`.'}
+    cause: {type: string, description: 'The cause of the monitoring gap, as in `BlindTime`.'}
 
 Availability:
   description: For how long a client or group was up. The four lengths add up to the whole time.
@@ -256,9 +256,9 @@ Availability:
     partial: {type: boolean, description: 'As in `History`, or a node did not say which of its clients are UNKNOWN.'}
     from: {$ref: '#/Time', description: The start.}
     to: {$ref: '#/Time', description: The end.}
-    upMs: &upMs {type: integer, format: int64, description: 'ALIVE, or SUSPECT and then heard again.'}
+    upMs: &upMs {type: integer, format: int64, description: 'ALIVE, or SUSPECT and then ALIVE again.'}
     downMs: &downMs {type: integer, format: int64, description: 'DEAD, or SUSPECT and then DEAD.'}
-    leftMs: &leftMs {type: integer, format: int64, description: After a goodbye.}
+    leftMs: &leftMs {type: integer, format: int64, description: After a graceful shutdown.}
     unknownMs: &unknownMs {type: integer, format: int64, description: 'Without a verdict, or in a gap.'}
     outages: &outages {type: integer, description: 'How often it went down, or was down at the start.'}
     availability: &availability
@@ -298,10 +298,10 @@ Availability:
           cause:
             type: string
             enum: [DOWN, BLIND, LOST, PRUNED]
-            description: No node ran, the nodes could not hear, a node dropped history, or it was pruned.
+            description: No node ran, there was a monitoring gap, a node dropped history, or it was pruned.
 
 Trace:
-  description: A client's recent beats and suspicion.
+  description: A client's recent heartbeats and suspicion.
   type: object
   required: [now, since, beats, phi, suspectPhi, deadPhi, suspectAt, deadAt, graceMs]
   properties:
@@ -310,13 +310,13 @@ Trace:
     beats:
       type: array
       items: {$ref: '#/Time'}
-      description: When beats, registrations and announcements arrived, oldest first.
+      description: When heartbeats, registrations and planned pauses arrived, oldest first.
     phi:
       type: array
       items: {type: array, items: {type: number}}
       description: >-
         Pairs of Unix time in milliseconds and phi, oldest first, to join with straight lines. A
-        beat has two at the same time, the peak and 0.
+        heartbeat has two at the same time, the peak and 0.
     suspectPhi: {type: number, description: The threshold for SUSPECT.}
     deadPhi: {type: number, description: The threshold for DEAD.}
     suspectAt:
@@ -334,7 +334,7 @@ Trace:
       description: The grace of a job or of a service with a fixed timeout, otherwise null.
 
 BeatReply:
-  description: Confirms a beat.
+  description: Confirms a heartbeat.
   type: object
   required: [id, intervalMs]
   properties:
@@ -342,19 +342,19 @@ BeatReply:
     intervalMs:
       type: [integer, 'null']
       format: int64
-      description: The interval that the node chose or this beat declared, otherwise null.
+      description: The interval that the node chose or this heartbeat declared, otherwise null.
 
 Session:
   description: What a client needs to send datagrams. Bytes are hexadecimal.
   type: object
   required: [session, key, intervalMs]
   properties:
-    session: {type: string, description: The 4 bytes that start each beat.}
+    session: {type: string, description: The 4 bytes that start each heartbeat.}
     key: {type: string, description: The 16 bytes that authenticate datagrams. Keep them secret.}
     ticket: {type: string, description: 8 bytes that bind the session to the id. Absent if open.}
-    intervalMs: {type: integer, description: The time between beats.}
-    firstBeatMs: {type: integer, description: 'The delay of the first beat, if the node chose one.'}
-    quietMaxMs: {type: integer, description: 'The longest silence to announce, if below 24 h.'}
+    intervalMs: {type: integer, description: The time between heartbeats.}
+    firstBeatMs: {type: integer, description: 'The delay of the first heartbeat, if the node chose one.'}
+    quietMaxMs: {type: integer, description: 'The longest planned pause, if below 24 h.'}
 
 Ejection:
   description: Answers a sick pod that asks to leave its Service.
@@ -365,7 +365,7 @@ Ejection:
     reason: {type: string, description: Why it must serve. Otherwise empty.}
 
 GoodbyeReply:
-  description: Answers a goodbye, a failure or the results of checks.
+  description: Answers a graceful shutdown, a failure or the results of checks.
   type: object
   required: [id]
   properties:
@@ -383,7 +383,7 @@ Summary:
       type: boolean
       description: >-
         The totals may be wrong, because a node did not answer, a node is loading clients after a
-        start or a takeover, or the view is partial.
+        start or a failover, or some nodes are out of reach.
     clients:
       $ref: '#/VerdictCounts'
       description: >-
@@ -391,7 +391,7 @@ Summary:
         twice or not at all.
     beatsPerSecond:
       type: [number, 'null']
-      description: The beats accepted in the last second. Null unless the caller may read `*`.
+      description: The heartbeats accepted in the last second. Null unless the caller may read `*`.
     mistakes:
       oneOf: [{$ref: '#/Mistakes'}, {type: 'null'}]
       description: Counted since these nodes started. Null unless the caller may read `*`.
@@ -433,12 +433,12 @@ Alert:
     kind:
       type: string
       enum: [CLIENT, GROUP, MANY, MACHINE, PHIAL, BLIND, CERTIFICATE]
-      description: One failed client, a group below its minimum, many failed clients, a dark machine, a problem of a node, blind time, or a certificate that expires soon.
-    subject: {type: string, description: 'The id of a client or node, a cause of blind time, or a prefix, which may be empty.'}
+      description: One failed client, a group below its minimum, many failed clients, a lost machine, a problem of a node, a monitoring gap, or a certificate that expires soon.
+    subject: {type: string, description: 'The id of a client or node, the cause of a monitoring gap, or a prefix, which may be empty.'}
     group: {type: string, description: The group that the subject is or belongs to.}
     count: {type: integer, description: 'The failed clients, the members that a group lacks, the problems, or the postponed verdicts.'}
     examples: {type: array, items: {type: string}, description: A few of the many failed clients.}
-    members: {type: array, items: {$ref: '#/FailingMember'}, description: 'The three members of a group that failed last, or up to 20 clients that blind time has left overdue.'}
+    members: {type: array, items: {$ref: '#/FailingMember'}, description: 'The three members of a group that failed last, or up to 20 clients that a monitoring gap has left overdue.'}
     warning: {type: boolean, description: 'It can wait, because the groups concerned have their minimum. Also true for a certificate, and for a lower `severity`. It can change while the alert is open.'}
     reason: {type: string, description: What is wrong.}
     details: {type: string, description: "The client's last payload, such as the end of a job's log."}
@@ -583,7 +583,7 @@ Change:
           to: {type: string, description: 'The value after, or empty.'}
 
 Mutes:
-  description: What nobody wants to hear about now.
+  description: The clients whose alerts are not sent now.
   type: object
   required: [partial, mutes]
   properties:
@@ -591,7 +591,7 @@ Mutes:
     mutes: {type: array, items: {$ref: '#/Mute'}, description: Sorted by id.}
 
 Mute:
-  description: Receivers hear of no new alert about these clients.
+  description: Receivers get no new alert about these clients.
   type: object
   required: [id, from, until, reason, author]
   properties:
@@ -646,18 +646,18 @@ VerdictCounts:
   type: object
   required: [ALIVE, SUSPECT, DEAD, LEFT, UNKNOWN]
   properties:
-    ALIVE: {type: integer, format: int64, description: Beating on time.}
+    ALIVE: {type: integer, format: int64, description: Sending heartbeats on time.}
     SUSPECT: {type: integer, format: int64, description: Late or disconnected.}
     DEAD: {type: integer, format: int64, description: Considered failed.}
-    LEFT: {type: integer, format: int64, description: Said goodbye.}
-    UNKNOWN: {type: integer, format: int64, description: Not heard by their node yet.}
+    LEFT: {type: integer, format: int64, description: Shut down gracefully.}
+    UNKNOWN: {type: integer, format: int64, description: Their node has had no heartbeat yet.}
 
 Mistakes:
   description: How often living clients were accused.
   type: object
   required: [beats, suspect, dead]
   properties:
-    beats: {type: integer, format: int64, description: The beats judged.}
+    beats: {type: integer, format: int64, description: The heartbeats judged.}
     suspect: {$ref: '#/MistakeCounts', description: Wrong SUSPECT verdicts.}
     dead: {$ref: '#/MistakeCounts', description: Wrong DEAD verdicts.}
     ceiling: {type: integer, format: int64, description: Silences of living clients that the ceiling judged instead of phi.}
@@ -669,11 +669,11 @@ MistakeCounts:
   properties:
     promised:
       type: number
-      description: The mistakes that the phi thresholds allow for the beats judged.
+      description: The mistakes that the phi thresholds allow for the heartbeats judged.
     observed:
       type: integer
       format: int64
-      description: Verdicts from silence that the same incarnation refuted with a beat.
+      description: Verdicts from silence that the same incarnation refuted with a heartbeat.
 
 NodeSummary:
   description: A node and what it reports.
@@ -703,7 +703,7 @@ NodeSummary:
     peers:
       type: array
       items: {$ref: '#/Peer'}
-      description: Its own view of the other nodes. Empty if it did not answer.
+      description: What it knows of the other nodes. Empty if it did not answer.
 
 Peer:
   description: What one node sees of another.
@@ -712,7 +712,7 @@ Peer:
   properties:
     id: {type: string, description: The peer's name.}
     state: {$ref: '#/NodeState', description: The peer's state.}
-    observed: {type: boolean, description: The node is one of the peer's observers.}
+    observed: {type: boolean, description: The node is one of those that monitor the peer.}
     phi: {type: number, description: The suspicion.}
     silenceMs:
       type: integer
@@ -722,7 +722,7 @@ Peer:
     heard:
       type: boolean
       description: >-
-        False if expected heartbeats from the peer do not arrive. If only one of two nodes hears the
+        False if expected heartbeats from the peer do not arrive. If only one of two nodes gets heartbeats from the
         other, their link works one way.
 
 NodeList:
@@ -763,7 +763,7 @@ Node:
       format: int64
       description: The time since its last direct message, or -1.
     roundTripMs: {type: number, description: "The latest round-trip time, or -1."}
-    observed: {type: boolean, description: The answering node is one of its observers.}
+    observed: {type: boolean, description: The answering node is one of those that monitor it.}
     slots: {type: integer, description: The number of slots it owns.}
     formats: {$ref: '#/FormatLevels', description: The format levels that it reads.}
     endpoints: {$ref: '#/Endpoints', description: Its addresses.}
@@ -782,8 +782,8 @@ Endpoints:
   required: [gossip, tcp, udp, http, url]
   properties:
     gossip: {type: string, description: For other nodes.}
-    tcp: {type: [string, 'null'], description: For beats over plain TCP.}
-    udp: {type: [string, 'null'], description: For beats over UDP.}
+    tcp: {type: [string, 'null'], description: For heartbeats over plain TCP.}
+    udp: {type: [string, 'null'], description: For heartbeats over UDP.}
     http: {type: [string, 'null'], description: For this API without TLS.}
     url: {type: string, description: The URL of this API. It has TLS if `http` is null.}
 
@@ -852,8 +852,8 @@ VerdictEvent:
     partial:
       type: boolean
       description: >-
-        Another node may know better. The judge could not reach all nodes, or has not heard the
-        client since a takeover or since losing a peer.
+        Another node may know better. The judge could not reach all nodes, or has had no heartbeat from the
+        client since a failover or since losing a peer.
 
 MissedEvents:
   description: Marks a gap in the event stream.
@@ -885,11 +885,11 @@ Caller:
     open: {type: boolean, description: The node checks no credentials.}
     subject: {type: string, description: The caller's name. Empty without credentials.}
     tokenId: {type: string, description: The id that revokes its token or certificate. Empty without one.}
-    beat: {type: array, items: {type: string}, description: The id prefixes that it may beat for. A pod has `NAMESPACE/*/POD`.}
+    beat: {type: array, items: {type: string}, description: The id prefixes that it may send heartbeats for. A pod has `NAMESPACE/*/POD`.}
     read: {type: array, items: {type: string}, description: The id prefixes that it may see.}
     expect: {type: array, items: {type: string}, description: The id prefixes that it may expect.}
     probe: {type: boolean, description: It may add probes.}
-    signedIn: {type: boolean, description: The rights come from the cookie of the page.}
+    signedIn: {type: boolean, description: The rights come from the cookie of the dashboard.}
     admin: {type: boolean, description: It has the admin right.}
     expiresAt:
       type: [integer, 'null']

@@ -406,7 +406,7 @@ class QueryCommandsTest {
     "SUSPECT, -1, -1, 3, about to become DEAD",
     "DEAD, -1, -1, 4, stays listed",
     "LEFT, -1, -1, 5, forgets it",
-    "UNKNOWN, 1, 2, 6, One beat makes it ALIVE."
+    "UNKNOWN, 1, 2, 6, One heartbeat makes it ALIVE."
   })
   void shouldCheckAndExplainEveryVerdict(
       String verdict, int suspectInMs, int deadInMs, int exitCode, String next) throws IOException {

@@ -89,7 +89,7 @@ class DarkMachineControllerTest implements DarkMachineController.Peers {
     step();
     controller = other;
     assertThat(step()).isEmpty();
-    assertThat(alerts()).contains("is dark");
+    assertThat(alerts()).contains("is lost");
   }
 
   @Test
@@ -251,7 +251,7 @@ class DarkMachineControllerTest implements DarkMachineController.Peers {
   void shouldAlertIfACordonedMachineStillRunsAWorkload() {
     spec = JsonObject.of("unschedulable", true);
     assertThat(step()).isEqualTo(ACTION);
-    assertThat(alerts()).contains("is dark");
+    assertThat(alerts()).contains("is lost");
   }
 
   @Override

@@ -53,7 +53,7 @@ class CrashLoopsTest {
     assertThat(restarting()).containsExactly(ID);
     assertThat(node.events(ID)).containsExactly("UNKNOWN ALIVE");
     assertThat(node.shards.ofId(ID).health().describeCrashLoop(ID))
-        .isEqualTo("keeps restarting: ended 3 times without a goodbye");
+        .isEqualTo("keeps restarting: ended 3 times without a graceful shutdown");
     node.pass(Duration.ofMinutes(9));
     beat(run(4));
     assertThat(restarting()).containsExactly(ID);

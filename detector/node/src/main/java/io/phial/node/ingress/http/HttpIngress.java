@@ -112,7 +112,8 @@ public final class HttpIngress {
     String failure = parameters.getOrDefault("failure", isCheck ? "check failed" : null);
     if (request.method().equals(HttpMethod.DELETE) && failure == null) {
       // It may retire a job that has failed, so the history must say who sent it.
-      String how = rights.subject().isEmpty() ? "" : "said goodbye, sent by " + rights.caller();
+      String how =
+          rights.subject().isEmpty() ? "" : "shut down gracefully, sent by " + rights.caller();
       Report goodbye = new Report.Goodbye(new Sender.Named(id), how);
       body(request, 0, ignored -> report(request, id, goodbye, sinceNanos));
       return;

@@ -42,7 +42,7 @@ export async function change(method, path, headers, body) {
 export const refusalOf = ({ status, message }) =>
   status
     ? `The node refused: ${message}`
-    : "The node that served this page does not answer. The change may or may not have been made.";
+    : "The node that served the dashboard does not answer. The change may or may not have been made.";
 
 /**
  * Passes each message of a node's event stream as { event, id, data, retry, comment }, until the

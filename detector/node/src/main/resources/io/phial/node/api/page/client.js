@@ -62,7 +62,7 @@ export class ClientDetail {
     const failure = client.reason ?? (client.value.former ? null : trace.reason);
     this.#error =
       client.reason?.status === 404
-        ? "No node lists this client now. It has not been heard yet, has left, or is no longer in the history."
+        ? "No node lists this client now. It has sent no heartbeat yet, has left, or is no longer in the history."
         : failure && `Cannot update this client: ${failure.message}`;
     this.#client = client.value ?? this.#client;
     this.#trace = trace.value ?? this.#trace;
@@ -137,7 +137,7 @@ export class ClientDetail {
         h("span.key-phi", "Phi"),
         h("span.key-beat", "Heartbeat"),
         !graceMs && h("span.key-threshold", "Threshold"),
-        h("span.key-deadline", "Deadline if no beat comes"),
+        h("span.key-deadline", "Deadline if no heartbeat comes"),
         `Recorded since ${moment(since)}`,
       ),
     );
@@ -154,21 +154,21 @@ const isProbed = ({ protocol }) => protocol === "probe";
 const hasChart = (client) => !cronOf(client) && !isProbed(client) && client.deadlineMs != null;
 
 const blindText = ({ blind }) =>
-  blind && `Blind time: DEAD comes ${duration(blind.ms)} later, because ${blind.reason}.`;
+  blind && `Monitoring gap: DEAD comes ${duration(blind.ms)} later, because ${blind.reason}.`;
 
 function tiles(client) {
   const isJob = client.kind === "job";
   const interval = duration(client.intervalMs);
   const tile = (label, value, note) =>
     h("div.card.tile", h("span", label), h("strong", value), h("small.muted", note));
-  const rhythm = cronOf(client) ?? `${isJob ? "runs" : "beats"} every ${interval}`;
+  const rhythm = cronOf(client) ?? `${isJob ? "runs" : "heartbeats"} every ${interval}`;
   const hasDeadline = client.deadlineMs != null;
   const { deadInMs, blind } = client;
-  const unless = blind ? "with the blind time so far" : `if no ${isJob ? "run" : "beat"} comes`;
+  const unless = blind ? "with the monitoring gap so far" : `if no ${isJob ? "run" : "heartbeat"} comes`;
   return h(
     "div.tiles",
     client.graceMs
-      ? tile("Grace", duration(client.graceMs), `how late a ${isJob ? "run" : "beat"} may be`)
+      ? tile("Grace", duration(client.graceMs), `how late a ${isJob ? "run" : "heartbeat"} may be`)
       : tile("Phi now", phi(client.phi), "rises with silence"),
     tile("Silent for", duration(client.silenceMs), hasDeadline ? rhythm : "has no schedule"),
     tile("Deadline", duration(client.deadlineMs), hasDeadline ? "of silence" : "none"),
@@ -201,7 +201,7 @@ function intervalCard(client) {
     Interval: (hasChart(client) || isProbed(client)) && duration(client.intervalMs),
     "Why this interval": hasChart(client) && client.intervalReason,
     Received: sendsBeats && `${number(client.beats)} on this node`,
-    "Beats lost recently": sendsBeats && percent(client.lossRate),
+    "Heartbeats lost recently": sendsBeats && percent(client.lossRate),
     Protocol: client.protocol ?? (client.beats > 0 && client.transport.toLowerCase()),
     Profile: client.profile,
     Machine: client.machine,
@@ -214,7 +214,7 @@ function intervalCard(client) {
 
 function payloadCard({ payload, payloadAgeMs }) {
   const about = payload
-    ? `Sent with a beat ${duration(payloadAgeMs)} ago.`
-    : "A beat can carry a short status. This client's node has received none.";
+    ? `Sent with a heartbeat ${duration(payloadAgeMs)} ago.`
+    : "A heartbeat can carry a short status. This client's node has received none.";
   return card({ title: "Payload", about }, payload && h("pre", payload));
 }

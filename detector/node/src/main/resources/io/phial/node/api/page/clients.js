@@ -153,7 +153,7 @@ export function stateOf({ verdict: state, health, kind }) {
 
 function why({ kind, verdict: state, health, reason, silenceMs, protocol }) {
   if (state !== "ALIVE" || health !== "WELL") return plainReason(reason);
-  const what = kind === "job" ? "last reported" : protocol === "probe" ? "answered" : "last heard";
+  const what = kind === "job" ? "last reported" : protocol === "probe" ? "answered" : "last heartbeat";
   return `${what} ${duration(silenceMs)} ago`;
 }
 

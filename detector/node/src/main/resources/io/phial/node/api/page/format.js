@@ -60,7 +60,7 @@ export const availability = (share) =>
 
 /** Leaves out the figures of phi, which a client's own view has. */
 export const plainReason = (reason) =>
-  reason.replace(/: \d+ beats? missed, (earlier )?loss [\d.]+ %, phi [\d.]+/, "");
+  reason.replace(/: \d+ (heart)?beats? missed, (earlier )?loss [\d.]+ %, phi [\d.]+/, "");
 
 /** An author without the ids of the account and the token, and without the address. */
 export const authorName = (author) =>

@@ -81,7 +81,7 @@ export class GroupTree {
             table("Groups", ["Group", "State", "Live services.number.wide", `Last ${this.page.past.period.label}`], rows),
             h(
               "p.footnote",
-              "Live services are alive, suspect, or unknown after a takeover. Jobs are no services. ",
+              "Live services are alive, suspect, or unknown after a failover. Jobs are no services. ",
               "In a large cluster, these counts can be a minute old.",
             ),
           ),

@@ -43,10 +43,10 @@ export function findingsOf(summary) {
     if (status === "one-way") {
       add(
         `One-way link between ${id} and ${observer}`,
-        `${id} hears ${observer}, but ${observer} does not hear ${id}. ${advice}`,
+        `${id} gets heartbeats from ${observer}, but ${observer} gets none from ${id}. ${advice}`,
       );
     } else if (status === "silent" && alive.has(id)) {
-      add(`Node ${observer} does not hear ${id}`, advice);
+      add(`Node ${observer} gets no heartbeats from ${id}`, advice);
     }
   }
   return findings.sort((a, b) => (b.verdict === "DEAD") - (a.verdict === "DEAD"));
@@ -94,7 +94,7 @@ export function headlineOf(summary) {
     return { verdict: DEAD || dead || unmet.length ? "DEAD" : "SUSPECT", text: troubles.join(" ") };
   if (summary.alerts?.length)
     return { verdict: "SUSPECT", text: are(summary.alerts.length, "about to close", "alert") };
-  if (UNKNOWN) return { verdict: "UNKNOWN", text: are(UNKNOWN, "yet to be heard") };
+  if (UNKNOWN) return { verdict: "UNKNOWN", text: are(UNKNOWN, "yet to send a heartbeat") };
   if (summary.partial || summary.areAlertsPartial)
     return { verdict: "UNKNOWN", text: "The counts are not complete yet." };
   return {

@@ -9,7 +9,7 @@ const GAPS_MAX = 100;
 const GAP_PAUSE_MS = 2000;
 const KINDS = ["alert", "notice"];
 const ENDINGS = {
-  LEFT: "It said goodbye without recovering.",
+  LEFT: "It shut down gracefully without recovering.",
   MINIMUM_MET: "The minimum was met again, while some members still failed.",
   LEFT_TO_MINIMUM: "It did not come back, and only the minimum of its group counts.",
   MACHINE_REMOVED: "Its machine was removed.",

@@ -160,7 +160,7 @@ function redraw() {
     connection.summary
       ? view.render()
       : [
-          intro("Waiting for a node…", "This page starts as soon as a Phial node answers."),
+          intro("Waiting for a node…", "The dashboard starts as soon as a Phial node answers."),
           view.slot,
         ],
   );
@@ -206,7 +206,7 @@ function notices() {
     return [
       h(
         "p.banner",
-        `This page is stale: no node has answered since ${moment(answeredAt)}. Retrying. `,
+        `The dashboard is stale: no node has answered since ${moment(answeredAt)}. Retrying. `,
         other &&
           mayLinkTo(other.url) &&
           h("a", { href: `${other.url}/${location.hash}` }, `Open it on ${other.id}`),
@@ -218,7 +218,7 @@ function notices() {
     warning(streamProblem && `The verdicts listed may be stale (${streamProblem}). Retrying.`),
     move &&
       Date.now() - move.at < MOVE_NOTICE_MS &&
-      h("p.banner.calm", `Node ${move.from} stopped answering, so this page moved to ${move.to}.`),
+      h("p.banner.calm", `Node ${move.from} stopped answering, so the dashboard moved to ${move.to}.`),
     h("p.spoken", isWell ? "All is well." : "Something needs attention. See the overview."),
   ];
 }

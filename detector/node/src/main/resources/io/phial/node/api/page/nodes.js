@@ -6,7 +6,7 @@ import { card, empty, intro, PHI_EXPLAINED, table, verdict } from "./widgets.js"
 
 const LINK_ROWS_MAX = 100;
 const STATUSES = {
-  heard: ["ALIVE", "Heard"],
+  heard: ["ALIVE", "Receiving"],
   "one-way": ["SUSPECT", "One-way"],
   silent: ["DEAD", "Silent"],
 };
@@ -49,7 +49,7 @@ export class Nodes {
           nodeGraph(summary.nodes, links, chosen, choose),
           h(
             "p.legend",
-            h("span.key-heard", "Heartbeats reach the observer"),
+            h("span.key-heard", "Heartbeats arrive"),
             h("span.key-silent", "Heartbeats do not arrive"),
           ),
         ),
@@ -81,7 +81,7 @@ function nodeChoice(nodes, chosen, choose) {
 }
 
 function linksCard(links) {
-  const headings = ["Observer", "Sender", "Link", "Phi.number", "Round trip.number"];
+  const headings = ["Receiver", "Sender", "Link", "Phi.number", "Round trip.number"];
   const rows = links.slice(0, LINK_ROWS_MAX).map((link) => ({
     key: `${link.observer} ${link.id}`,
     "data-link": link.status,
@@ -115,7 +115,7 @@ function membersCard({ nodes, self }) {
     "Address.wide",
     ...(hasZones ? ["Zone.wide"] : []),
     "Clients.number",
-    "Beats/s.number",
+    "Heartbeats/s.number",
   ];
   const rows = nodes.map((node) => ({
     key: node.id,
@@ -152,7 +152,7 @@ function mistakesCard(mistakes) {
   return card(
     {
       title: "Accuracy of phi",
-      about: "How often a silent client was heard again, with no failed check and no sign of a restart. It may have been frozen or cut off.",
+      about: "How often a silent client sent a heartbeat again, with no failed check and no sign of a restart. It may have been frozen or cut off.",
     },
     table(
       "Accuracy of phi",
@@ -163,7 +163,7 @@ function mistakesCard(mistakes) {
         row("DEAD", "No promise", dead.observed),
       ],
     ),
-    h("p.footnote", `${count(beats, "beat")} judged. ${conclusion}`),
+    h("p.footnote", `${count(beats, "heartbeat")} judged. ${conclusion}`),
     ceiling > 0 && h("p.footnote", `The ceiling on silence caused ${count(ceiling, "such verdict")}, counted apart.`),
   );
 }

@@ -25,7 +25,7 @@ const INCIDENTS_SHOWN = 5;
 const LISTED_MAX = 25;
 const NEEDS_READ_ALL = "needs the right to read all clients";
 const MEANINGS = {
-  ALIVE: "clients beating on time",
+  ALIVE: "clients sending heartbeats on time",
   SUSPECT: "late or disconnected",
   DEAD: "crashed or long silent",
 };
@@ -121,7 +121,7 @@ function otherCounts({ clients, partial }) {
   return h(
     "p.other-counts",
     link("LEFT", " left"),
-    link("UNKNOWN", " unknown, waiting for a beat"),
+    link("UNKNOWN", " unknown, waiting for a heartbeat"),
     partial && verdict("SUSPECT", "The counts may be incomplete"),
   );
 }
@@ -135,7 +135,7 @@ function rateTile(rates) {
     .join(" ");
   return h(
     "div.card.tile",
-    h("span", "Beats per second"),
+    h("span", "Heartbeats per second"),
     h("strong", number(rate)),
     h(
       "svg.sparkline",
@@ -149,7 +149,7 @@ function rateTile(rates) {
 function withheldRateTile() {
   return h(
     "div.card.tile",
-    h("span", "Beats per second"),
+    h("span", "Heartbeats per second"),
     h("strong", number(null)),
     h("small.muted", NEEDS_READ_ALL),
   );

@@ -142,7 +142,7 @@ export function smallBar({ value, error }) {
 
 const GAPS = {
   DOWN: "no node was running",
-  BLIND: "Phial could not hear its clients",
+  BLIND: "Phial had a monitoring gap",
   LOST: "a node dropped history",
   PRUNED: "the history does not reach back this far",
 };

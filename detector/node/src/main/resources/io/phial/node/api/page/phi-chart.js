@@ -37,7 +37,7 @@ export class PhiChart {
     this.#scheme.onchange = () => this.#plot.setData(data);
     const isShown = (at) => at >= trace.now - this.#spanMs;
     const peak = Math.max(0, ...trace.phi.filter(([at]) => isShown(at)).map(([, value]) => value));
-    const beats = count(trace.beats.filter(isShown).length, "beat");
+    const beats = count(trace.beats.filter(isShown).length, "heartbeat");
     this.element.ariaLabel = `Last ${duration(this.#spanMs)}: ${beats}, peak phi ${phi(peak)}.`;
   }
 

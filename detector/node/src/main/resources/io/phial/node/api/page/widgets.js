@@ -5,7 +5,7 @@ import { count, moment, nodeReason, withQuery, word } from "./format.js";
 
 export const PHI_EXPLAINED =
   "Phi measures how unusual a silence is. On recorded networks, live senders reached phi 4 up to " +
-  "8 times in 10,000 beats. They also reached phi 8, during long outages.";
+  "8 times in 10,000 heartbeats. They also reached phi 8, during long outages.";
 
 export const verdict = (state, label = word(state)) =>
   h("span.verdict", { "data-verdict": state }, label);
@@ -19,7 +19,7 @@ export const groupLink = (prefix, label = prefix) =>
 /** Links to what an alert is about. */
 export function subjectLink(kind, subject) {
   if (kind === "DOWN") return h("b", "Phial was down");
-  if (kind === "BLIND") return h("b", "Phial cannot tell");
+  if (kind === "BLIND") return h("b", "Monitoring gap");
   if (kind === "PHIAL") return h("span", "Node ", nodeLink(subject));
   if (kind !== "GROUP" && kind !== "MANY") return clientLink(subject);
   return subject ? groupLink(subject) : h("a.id", { href: "#/clients?verdict=DEAD" }, "*");
@@ -39,7 +39,7 @@ export const empty = (text) => h("p.empty", text);
 /** Stands in for the view of something that the user may not read. Its lists would all be empty. */
 export const unreadable = (id) => [
   intro(h("span.id", id)),
-  warning(`You lack the right to read ${id}, so this page can tell nothing about it.`),
+  warning(`You lack the right to read ${id}, so the dashboard can tell nothing about it.`),
 ];
 export const warning = (text) => text && h("p.banner", text);
 export const intro = (title, ...text) => h("div.intro", h("h1", title), h("p.muted", ...text));
@@ -150,7 +150,7 @@ function gapRow({ key, missed }) {
   return h(
     "li.gap",
     { key },
-    `This page missed ${missed == null ? "some events" : count(missed, "event")} here.`,
+    `The dashboard missed ${missed == null ? "some events" : count(missed, "event")} here.`,
   );
 }
 
