@@ -228,7 +228,7 @@ class DurableReportsTest {
     assertThat(status("DELETE", "/v1/clients/left/beat")).isEqualTo(503);
     assertThat(status("PUT", "/v1/expectations/backup?interval=1h")).isEqualTo(503);
     assertThat(status("PUT", "/v1/mutes/shop/")).isEqualTo(503);
-    for (String part : List.of("write its clients", "write its facts and history")) {
+    for (String part : List.of("write its clients", "write its state and history")) {
       until(part, () -> problems().contains(part));
     }
     assertThat(get(node, "/readyz").statusCode()).isEqualTo(200);

@@ -112,7 +112,7 @@ public final class SqliteDisk implements Disk, ServiceTimingStore {
         .read(PreparedStatements.of(sql -> HistoryPruner.number(sql, FACT_BYTES) > bytesMax), false)
         .compose(isTooMuch ->
             isTooMuch
-                ? database.write("facts and history", PreparedStatements.of(drop))
+                ? database.write("state and history", PreparedStatements.of(drop))
                 : Future.succeededFuture())
         .otherwiseEmpty();
   }
@@ -182,7 +182,7 @@ public final class SqliteDisk implements Disk, ServiceTimingStore {
   @Override
   public Future<Void> write(DiskState changes) {
     Future<Void> written =
-        database.write("facts and history", connection -> write(connection, changes, self()));
+        database.write("state and history", connection -> write(connection, changes, self()));
     if (bytesUntilPruning.addAndGet(-changes.rows().stream().mapToLong(Row::bytes).sum()) < 0) {
       pruningDue.tryComplete();
     }
@@ -309,7 +309,7 @@ public final class SqliteDisk implements Disk, ServiceTimingStore {
           return true;
         };
     return database.isOnDisk()
-        ? database.write("clients' last beats", PreparedStatements.of(write))
+        ? database.write("clients' last heartbeats", PreparedStatements.of(write))
         : Future.succeededFuture();
   }
 
