@@ -71,14 +71,14 @@ final class ApplyClaims {
           case 2, 3 -> "min: 2";
           case 4, 5 -> "interval: 6h";
           default ->
-              "cron: %d %d * * 1-5\n    tz: Europe/Berlin"
+              "cron: %s %s * * 1-5\n    tz: Europe/Berlin"
                   .formatted(number / 10 % 60, number / 600 % 24);
         };
     return """
-      - id: team-%d/entry-%d
+      - id: team-%s/entry-%s
         %s
-        description: Entry number %2$d
-        labels: {team: team-%1$d}
+        description: Entry number %2$s
+        labels: {team: team-%1$s}
     """
         .formatted(number % 7, number, options);
   }

@@ -1,6 +1,7 @@
 package io.phial.node.cli;
 
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -19,7 +20,9 @@ final class ChangeList {
             ? "%s to add, %s to change, %s to remove, %s unchanged. This was a dry run.\n"
             : "%s added, %s changed, %s removed, %s unchanged.\n";
     return text
-        + summary.formatted(
+        + String.format(
+            Locale.ROOT,
+            summary,
             count(changes, "add"),
             count(changes, "change"),
             count(changes, "remove"),

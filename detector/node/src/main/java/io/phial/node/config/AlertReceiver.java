@@ -1,7 +1,6 @@
 package io.phial.node.config;
 
 import io.phial.common.Secret;
-import io.phial.node.config.Field.Type;
 import io.phial.protocol.ClientIds;
 import java.net.URI;
 import java.util.ArrayList;
@@ -32,28 +31,31 @@ public record AlertReceiver(
       List.of(
           new Field(
               "name",
-              Type.TEXT,
+              Field.Type.TEXT,
               "ops",
               "Names it in the history and the metrics. Default: its format."),
           new Field(
-              "url", Type.URL, "https://chat.example.com/hooks/SECRET", "Where the alerts go."),
+              "url",
+              Field.Type.URL,
+              "https://chat.example.com/hooks/SECRET",
+              "Where the alerts go."),
           new Field(
               "format",
-              Type.WORD,
+              Field.Type.WORD,
               "slack",
               "One of "
                   + String.join(", ", Format.words())
                   + ". Default: what the URL suggests, or else slack."),
           new Field(
               "prefix",
-              Type.TEXT,
+              Field.Type.TEXT,
               "shop/",
               "It is notified only of the ids with this prefix. Default: of all, and of Phial's own problems."),
-          new Field("user", Type.TEXT, "phial", "For basic authentication."),
-          new Field("password", Type.SECRET, "secret", "For basic authentication."),
+          new Field("user", Field.Type.TEXT, "phial", "For basic authentication."),
+          new Field("password", Field.Type.SECRET, "secret", "For basic authentication."),
           new Field(
               "headers",
-              Type.HEADERS,
+              Field.Type.HEADERS,
               "Authorization: Bearer SECRET",
               "Further headers of each request."));
 

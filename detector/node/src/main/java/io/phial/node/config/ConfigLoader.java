@@ -281,7 +281,8 @@ public final class ConfigLoader {
       } else if (!(item instanceof Absent)) {
         String problem =
             " must be a list of single values, but has %s; put a value in quotes if it contains ': '";
-        found.add(item.place().describe(option + problem.formatted(item.shape())));
+        found.add(
+            item.place().describe(option + String.format(Locale.ROOT, problem, item.shape())));
       }
     } catch (IllegalArgumentException e) {
       found.add(refusal(option, item, e));

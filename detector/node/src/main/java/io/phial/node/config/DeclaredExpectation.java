@@ -1,7 +1,6 @@
 package io.phial.node.config;
 
 import io.phial.common.Secret;
-import io.phial.node.config.Field.Type;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -26,17 +25,18 @@ public record DeclaredExpectation(
   static final String SECRET_FILE = "secret-file";
 
   static final Field CRON =
-      new Field("cron", Type.CRON, "0 3 * * 1-5", "The times, as the five fields of a crontab.");
+      new Field(
+          "cron", Field.Type.CRON, "0 3 * * 1-5", "The times, as the five fields of a crontab.");
   static final Field ON_CALENDAR =
       new Field(
           "on-calendar",
-          Type.TEXT,
+          Field.Type.TEXT,
           "Mon..Fri 03:00",
           "The times, as `OnCalendar` of a systemd timer.");
   static final Field ZONE =
       new Field(
           "tz",
-          Type.ZONE,
+          Field.Type.ZONE,
           "Europe/Berlin",
           "The time zone of `cron` or `on-calendar`. Default: UTC.");
 
@@ -44,10 +44,13 @@ public record DeclaredExpectation(
       new EntrySchema<>(
           List.of(
               new Field(
-                  "id", Type.TEXT, "shop/web", "A client's id, or with `min` a group's prefix."),
+                  "id",
+                  Field.Type.TEXT,
+                  "shop/web",
+                  "A client's id, or with `min` a group's prefix."),
               new Field(
                   "min",
-                  Type.INTEGER,
+                  Field.Type.INTEGER,
                   "2",
                   "Makes it a group, which needs this many live members."),
               CRON,
@@ -55,78 +58,83 @@ public record DeclaredExpectation(
               ZONE,
               new Field(
                   "url",
-                  Type.URL,
+                  Field.Type.URL,
                   "https://www.example.com/",
                   "Makes it a probe, which calls this https, http, tcp or grpc address."),
               new Field(
                   "interval",
-                  Type.DURATION,
+                  Field.Type.DURATION,
                   "1h",
                   "The time between a job's runs, or between a probe's calls. Default for a probe: 5s."),
               new Field(
                   "grace",
-                  Type.DURATION,
+                  Field.Type.DURATION,
                   "30m",
                   "How late a run may be. Default: half the time between runs, and at most 1h with `cron` or `on-calendar`."),
               new Field(
                   "max-run",
-                  Type.DURATION,
+                  Field.Type.DURATION,
                   "2h",
                   "The longest run. Default: half the time between runs, or the grace if that is longer, but at most 1h."),
               new Field(
                   "post-only",
-                  Type.BOOLEAN,
+                  Field.Type.BOOLEAN,
                   "true",
                   "Only a POST to the job's ping URL counts. Default: false."),
               new Field(
                   "timeout",
-                  Type.DURATION,
+                  Field.Type.DURATION,
                   "100ms",
                   "A probe's call fails after this time. Default: 5s, or the interval if that is shorter."),
               new Field(
                   "failures",
-                  Type.INTEGER,
+                  Field.Type.INTEGER,
                   "4",
                   "So many failed calls in a row make a probed client DEAD. Default: 4."),
               new Field(
                   "status",
-                  Type.INTEGER,
+                  Field.Type.INTEGER,
                   "200",
                   "The HTTP status that a probe needs. Default: any 2xx."),
-              new Field("text", Type.TEXT, "Welcome", "What the answer to a probe must contain."),
+              new Field(
+                  "text", Field.Type.TEXT, "Welcome", "What the answer to a probe must contain."),
               new Field(
                   "warn-before",
-                  Type.DURATION,
+                  Field.Type.DURATION,
                   "14d",
                   "How long before a probed certificate expires it raises a warning, or 0s for never. Default: 14d."),
               new Field(
                   "proxy",
-                  Type.BOOLEAN,
+                  Field.Type.BOOLEAN,
                   "true",
                   "The probe goes through the nodes' proxy. Default: false."),
-              new Field(SECRET_FILE, Type.TEXT, "secrets/backup", "A file with the `secret`."),
+              new Field(
+                  SECRET_FILE, Field.Type.TEXT, "secrets/backup", "A file with the `secret`."),
               new Field(
                   SECRET,
-                  Type.SECRET,
+                  Field.Type.SECRET,
                   Secret.MASK,
                   "For a job, the end of its ping URL. For a probe, lines of `user=NAME:PASSWORD` or `HEADER: VALUE`. `"
                       + Secret.MASK
                       + "` keeps the stored one."),
               new Field(
-                  "description", Type.TEXT, "The web shop", "One line that its alerts repeat."),
+                  "description",
+                  Field.Type.TEXT,
+                  "The web shop",
+                  "One line that its alerts repeat."),
               new Field(
                   "runbook",
-                  Type.TEXT,
+                  Field.Type.TEXT,
                   "https://wiki.example.com/shop",
                   "A link that its alerts repeat."),
               new Field(
                   "severity",
-                  Type.WORD,
+                  Field.Type.WORD,
                   "warning",
                   "The highest severity of its alerts: critical, warning or info. Default: critical."),
               new Field(
                   "labels",
-                  Type.LABELS,
+                  Field.Type.LABELS,
                   "team=shop",
                   "Labels that its alerts carry to Alertmanager.")),
           List.of("id"),

@@ -97,10 +97,11 @@ final class EntryListReader<T> {
     for (Problem problem : found) {
       String id = problem.entry.options.get(schema.key().name());
       // The first word of a receiver that cannot be read may be a secret.
-      boolean isNamed =
-          id != null && (schema.mayQuoteWords() || problem.entry.options.containsKey("url"));
+      boolean mayName = schema.mayQuoteWords() || problem.entry.options.containsKey("url");
       String subject =
-          isNamed ? Secret.quote(ClientIds.printable(id)) : "entry " + numbers.get(problem.entry);
+          id != null && mayName
+              ? Secret.quote(ClientIds.printable(id))
+              : "entry " + numbers.get(problem.entry);
       String text = (name.isEmpty() ? "" : name + ": ") + subject + ": " + problem.text;
       problems.add(problem.place.describe(text));
     }

@@ -2,7 +2,6 @@ package io.phial.node.config;
 
 import io.phial.common.DurationText;
 import io.phial.core.spec.Cron;
-import io.phial.node.config.Field.Type;
 import io.phial.protocol.ClientIds;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -26,14 +25,14 @@ public record RecurringMute(Place place, String id, Cron starts, Duration length
           List.of(
               new Field(
                   "id",
-                  Type.TEXT,
+                  Field.Type.TEXT,
                   "shop/",
                   "The id or the prefix whose alerts are not sent, or `*` for all."),
               DeclaredExpectation.CRON,
               DeclaredExpectation.ON_CALENDAR,
               DeclaredExpectation.ZONE,
-              new Field("for", Type.DURATION, "1s", "How long each window lasts, up to 7d."),
-              new Field("reason", Type.TEXT, "Weekly updates", "Why, in up to 128 bytes.")),
+              new Field("for", Field.Type.DURATION, "1s", "How long each window lasts, up to 7d."),
+              new Field("reason", Field.Type.TEXT, "Weekly updates", "Why, in up to 128 bytes.")),
           List.of("id", "for"),
           COUNT_MAX,
           RecurringMute::of,

@@ -89,7 +89,7 @@ final class YamlReader {
         all.add(reader.value(composer.getNode(), 0));
       }
       all.removeIf(YamlValue.Absent.class::isInstance);
-      return all;
+      return List.copyOf(all);
     } catch (MarkedYAMLException e) {
       Mark mark = e.getProblemMark();
       problems.add(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.config.DeclarationReader;
 import io.vertx.core.json.JsonObject;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -100,7 +101,8 @@ class ExportPropertyTest {
     return new JsonObject(document)
         .encode()
         .chars()
-        .mapToObj(c -> c < 127 ? Character.toString(c) : "\\u%04x".formatted(c))
+        .mapToObj(
+            c -> c < 127 ? Character.toString(c) : "\\u" + HexFormat.of().toHexDigits((char) c))
         .collect(Collectors.joining());
   }
 

@@ -10,6 +10,7 @@ import io.phial.node.replication.ReplicatedStoresFixture;
 import io.phial.node.replication.StorageQuota;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -83,13 +84,13 @@ class SetApplierTest {
   @Test
   void shouldMoveASecretOnlyIfItsJobGivesItUp() {
     String job = "expectations: [{id: %s, interval: 1h, secret: " + SECRET + "}]}";
-    sets.apply("{set: a, " + job.formatted("old"));
+    sets.apply("{set: a, " + String.format(Locale.ROOT, job, "old"));
 
-    assertThat(problems(sets.apply("{set: b, " + job.formatted("thief"))))
+    assertThat(problems(sets.apply("{set: b, " + String.format(Locale.ROOT, job, "thief"))))
         .singleElement()
         .asString()
         .contains("another job");
-    assertThat(changes(sets.apply("{set: a, " + job.formatted("new"))))
+    assertThat(changes(sets.apply("{set: a, " + String.format(Locale.ROOT, job, "new"))))
         .containsExactly("add new", "remove old");
     assertThat(jobOf(SECRET)).isEqualTo("new");
   }
@@ -112,16 +113,20 @@ class SetApplierTest {
   @Test
   void shouldSendNoStoredSecretToAnotherHost() {
     String probe = "{set: a, expectations: [{id: p, url: '%s', secret: '%s'}]}";
-    sets.apply(probe.formatted("https://a/?key=hush", "X-Key: hush"));
+    sets.apply(String.format(Locale.ROOT, probe, "https://a/?key=hush", "X-Key: hush"));
     assertThat(sets.export()).doesNotContain("hush");
 
-    assertThat(changes(sets.apply(probe.formatted("https://a/other?******", "******"))))
+    assertThat(
+            changes(
+                sets.apply(String.format(Locale.ROOT, probe, "https://a/other?******", "******"))))
         .containsExactly("change p");
     assertThat(sets.table.find("p").options())
         .containsEntry("url", "https://a/other?key=hush")
         .containsKey("secrets");
-    assertThat(sets.apply(probe.formatted("https://b/", "******")).problems()).hasSize(1);
-    assertThat(sets.apply(probe.formatted("https://b/?******", "")).problems()).hasSize(1);
+    assertThat(sets.apply(String.format(Locale.ROOT, probe, "https://b/", "******")).problems())
+        .hasSize(1);
+    assertThat(sets.apply(String.format(Locale.ROOT, probe, "https://b/?******", "")).problems())
+        .hasSize(1);
   }
 
   @Test

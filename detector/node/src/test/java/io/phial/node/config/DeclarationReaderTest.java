@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.testkit.Fuzz;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -75,7 +76,7 @@ class DeclarationReaderTest {
   void shouldRefuseAliasesThatExpandWithoutEnd(String level) {
     StringBuilder text = new StringBuilder("x-0: &a0 {k: v}\n");
     for (int i = 1; i < 30; i++) {
-      text.append("x-%d: &a%1$d %s\n".formatted(i, level.formatted("a" + (i - 1))));
+      text.append(String.format(Locale.ROOT, "x-%2$d: &a%2$d " + level + "\n", "a" + (i - 1), i));
     }
     assertThat(read("", text.toString()).problems()).singleElement().asString().contains("aliases");
     assertThat(read("", "expectations: &self [*self]").problems())

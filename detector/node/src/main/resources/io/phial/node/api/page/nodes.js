@@ -115,7 +115,7 @@ function membersCard({ nodes, self }) {
     "Address.wide",
     ...(hasZones ? ["Zone.wide"] : []),
     "Clients.number",
-    "Heartbeats/s.number",
+    "Rate/s.number",
   ];
   const rows = nodes.map((node) => ({
     key: node.id,
