@@ -84,15 +84,21 @@ class ApplyTest {
     assertThat(receiver.last("shop/backup").path("labels").toString())
         .contains("\"team\":\"shop\"", "\"severity\":\"info\"");
 
+    JsonNode labels = receiver.last("shop/backup").path("labels");
     String exported = phial(node, "export");
     nodes.stop(node);
+    receiver.requests.clear();
     PhialNode again = start(Map.of());
     assertThat(phial(again, "export")).isEqualTo(exported);
+    until("a repeat of the alert", () -> receiver.requests.toString().contains("shop/backup"));
     assertThat(phial(again, "apply", "-f", git + "/b.yaml", "--prune"))
         .startsWith("0 ")
         .contains("- job shop/backup");
     untilVerdict(again, "shop/backup", "LEFT");
     receiver.untilHeard("shop/backup", "closed");
+    assertThat(receiver.last("shop/backup").path("labels"))
+        .as("the same alert ends")
+        .isEqualTo(labels);
     assertThat(status(again, "POST", ping)).isEqualTo(404);
   }
 

@@ -20,6 +20,7 @@ import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -70,6 +71,7 @@ public final class AlertSender {
   private final Counter accepted;
   private final Counter failed;
   private final Map<String, NotificationScheduler> schedulers = new HashMap<>();
+  private final Map<String, AlertAnnotations> notesAtOpening = new ConcurrentHashMap<>();
   private final Map<String, String> errors = new HashMap<>();
   private final Map<String, Future<?>> lastRequests = new HashMap<>();
   private final Map<String, Long> failedAtMillis = new HashMap<>();
@@ -194,7 +196,30 @@ public final class AlertSender {
 
   /** Returns the annotations of an alert's expectation. */
   AlertAnnotations notesOf(Alert alert) {
+    AlertAnnotations now = presentNotes(alert);
+    AlertAnnotations first = notesAtOpening.getOrDefault(alert.key(), now);
+    return first.equals(now)
+        ? now
+        : new AlertAnnotations(now.description(), now.runbook(), first.severity(), first.labels());
+  }
+
+  private AlertAnnotations presentNotes(Alert alert) {
     return alert.kind().isAboutPhial() ? AlertAnnotations.NONE : notes.apply(alert.subject());
+  }
+
+  /**
+   * Alertmanager knows an alert by its labels, so they must outlast a change of its expectation.
+   */
+  private void keepLabels(List<SavedAlert> rows) {
+    Set<String> keys = new HashSet<>();
+    for (SavedAlert row : rows) {
+      Alert alert = row.alert();
+      if (alert.openedAtMillis() != 0 && (alert.isOpen() || !isSettled(alert))) {
+        keys.add(alert.key());
+        notesAtOpening.computeIfAbsent(alert.key(), _ -> presentNotes(alert));
+      }
+    }
+    notesAtOpening.keySet().retainAll(keys);
   }
 
   /** Sets the listener that runs when a receiver accepts the first notification of an alert. */
@@ -233,6 +258,7 @@ public final class AlertSender {
   /** Notes that another node sends. */
   public synchronized void rest() {
     isSending = false;
+    notesAtOpening.clear();
   }
 
   /**
@@ -251,6 +277,7 @@ public final class AlertSender {
       long toEpochMillis) {
     this.nowMillis = nowMillis;
     isSending = true;
+    keepLabels(rows);
     // A relapse may still be pending: a node has just taken over, or has been cut off.
     Set<String> doubted =
         rows.stream()

@@ -171,7 +171,11 @@ public record DeclaredExpectation(
             name + " must be above 0s; leave it out for the default");
       }
     }
-    if ("@reboot".equals(options.get(CRON.name()))) {
+    if (!options.containsKey("url")
+        && options.getOrDefault("interval", "").matches("([1-9]|1[0-2]) ?M")) {
+      throw new IllegalArgumentException(
+          "interval could mean minutes or months; write m for minutes, or use cron");
+    } else if ("@reboot".equals(options.get(CRON.name()))) {
       throw new IllegalArgumentException(
           "cron must name times at which a run is due, so a job that runs at boot cannot be expected");
     }

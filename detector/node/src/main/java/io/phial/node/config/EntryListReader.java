@@ -172,11 +172,12 @@ final class EntryListReader<T> {
     String value = pair.value() instanceof Scalar one ? one.text() : "\n";
     if (!(pair.key() + value).contains("\n") && WORD.matcher(pair.key()).matches()) {
       entry.put(field, pair.key() + field.separator() + value, pair.place());
-    } else if (field.isSecret() || !(pair.value() instanceof Absent)) {
+    } else {
       refuse(
           entry,
           pair.place(),
-          field.name() + " must have words as names, and one line as each value");
+          field.name()
+              + " must each be NAME: VALUE, with a space after the colon, a word as the name and one line as the value");
     }
   }
 

@@ -145,6 +145,9 @@ class SettingsAsTypedTest {
           expectations|{id: a, cron: "@reboot"}|a: cron must name times
           expectations|{id: a, labels: {severity: page}}|a: labels must not have a name that Phial sets
           expectations|{id: a, interval: 1h, secret: tk_1}|a: secret of a job must be 22 to 128
+          expectations|{id: a, labels: {team:shop}}|a: labels must each be NAME: VALUE
+          expectations|{id: a, labels: {team=shop}}|a: labels must each be NAME: VALUE
+          expectations|{id: a, interval: 1M}|a: interval could mean minutes or months
           expectations|!env JOB|put a value in quotes if it starts with !
           mutes|{id: a, cron: "* 2 * * *", for: 24h}|a: for must be shorter than the time between two windows
           """)
