@@ -15,6 +15,11 @@ import org.jspecify.annotations.Nullable;
  * @param service null if its file is unknown
  */
 record DropIn(String serviceName, @Nullable Unit service, ImportOptions options) {
+  /** The run waits for this one. */
+  private static final String AT_START = "curl -fsS -m 5 --retry 2";
+
+  private static final String AT_END = "curl -fsS -m 10 --retry 4";
+
   /**
    * Returns whether its sandbox may keep curl from the node. The prefix {@code +} is no way out: it
    * leaves the network as it is, and would run curl as root with the service's variables.
@@ -57,13 +62,13 @@ record DropIn(String serviceName, @Nullable Unit service, ImportOptions options)
           "OnSuccess=" + name + "-success.service\nOnFailure=" + name + "-failure.service\n";
       files.add(unit(path + ".conf", title + "[Unit]\n" + hooks));
       String head = title + "[Service]\nType=oneshot\n" + environment + "ExecStart=";
-      files.add(unit(name + "-success.service", head + curl(10, 4, url + "?")));
-      files.add(unit(name + "-failure.service", head + curl(10, 4, url + "/fail?")));
+      files.add(unit(name + "-success.service", head + curl(AT_END, url + "?")));
+      files.add(unit(name + "-failure.service", head + curl(AT_END, url + "/fail?")));
     } else {
       String code = acceptsOtherExitCodes() ? "" : "/${EXIT_STATUS}";
       // The minus keeps a failed report from failing the run.
-      String start = "ExecStartPre=-" + curl(5, 2, url + "/start?");
-      String end = "ExecStopPost=-" + curl(10, 4, url + code + "?status=${SERVICE_RESULT}&");
+      String start = "ExecStartPre=-" + curl(AT_START, url + "/start?");
+      String end = "ExecStopPost=-" + curl(AT_END, url + code + "?status=${SERVICE_RESULT}&");
       files.add(unit(path + ".conf", title + "[Service]\n" + environment + start + end));
     }
     String assignment = variable + "=" + options.pingBase() + secret.text() + "\n";
@@ -77,19 +82,12 @@ record DropIn(String serviceName, @Nullable Unit service, ImportOptions options)
         || service.value("Service.ExecStart").matches("[@:+!]*-.*");
   }
 
-  private String curl(int seconds, int retries, String url) {
+  private String curl(String command, String url) {
     String trust =
         options.caFile().isEmpty()
             ? ""
             : " --cacert \"" + options.caFile().replace("%", "%%").replace("$", "$$") + "\"";
-    return "curl -fsS -m "
-        + seconds
-        + " --retry "
-        + retries
-        + trust
-        + " -o /dev/null -X POST "
-        + url
-        + "rid=${INVOCATION_ID}\n";
+    return command + trust + " -o /dev/null -X POST " + url + "rid=${INVOCATION_ID}\n";
   }
 
   private static OutputFile unit(String path, String text) {
