@@ -49,7 +49,7 @@ class MainTest {
       delimiter = '|',
       quoteCharacter = '"',
       value = {
-        "nonsense      | AREA must be one of correctness, capacity, clients, cost, flood, job, mass-failure, membership, memory, network, phi, promises, security, survivors, takeover, watcher, was nonsense",
+        "nonsense      | AREA must be one of correctness, capacity, apply, clients, cost, flood, job, mass-failure, membership, memory, network, phi, promises, security, survivors, takeover, watcher, was nonsense",
         "--runs=0      | --runs must be 1 to 100, was 0",
         "--runs=101    | --runs must be 1 to 100, was 101",
         "--runs=many   | 'many' is not an int",

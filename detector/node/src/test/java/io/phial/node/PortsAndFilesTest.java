@@ -192,7 +192,7 @@ class PortsAndFilesTest {
                 await(node.stop());
               }
             })
-        .hasMessageContaining(setting + " ")
+        .hasMessageFindingMatch(setting + ":? ")
         .hasMessageContaining(value)
         .hasMessageNotContaining("hunter2");
   }

@@ -52,7 +52,9 @@ public record AlertSettings(
             : List.of(new YamlValue.Scalar(new Place(file.toString(), 1), text));
     var reader = new EntryListReader<>(AlertReceiver.SCHEMA, problems);
     List<AlertReceiver> all =
-        lists.stream().flatMap(list -> reader.read("", list).stream()).toList();
+        lists.stream()
+            .flatMap(list -> reader.read(Settings.ALERTS_RECEIVERS_FILE.name(), list).stream())
+            .toList();
     problems.forEach(rules::refuse);
     return all;
   }

@@ -64,7 +64,7 @@ class AlertReceiverTest {
         .containsExactly("ops", "alertmanager");
     Files.writeString(file, "http://a/s3cret format=mail");
     assertThatThrownBy(() -> load("alerts.receivers-file", file.toString()))
-        .hasMessageContaining(file + ":1: entry 1: format must be")
+        .hasMessageContaining(file + ":1: alerts.receivers-file: entry 1: format must be")
         .hasMessageNotContaining("s3cret");
   }
 
