@@ -1,5 +1,6 @@
 package io.phial.node.cli;
 
+import java.time.ZoneId;
 import io.phial.client.access.NodeList;
 import io.phial.common.Secret;
 import io.phial.node.config.ConfigException;
@@ -16,7 +17,6 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -117,7 +117,7 @@ final class ImportCommand implements Callable<Integer> {
       names = "--cron-daemon",
       paramLabel = "NAME",
       description =
-          "That machine's cron: debian, which ignores CRON_TZ, or cronie (default: debian if this machine has /usr/sbin/cron).")
+          "That machine's cron: debian, which ignores CRON_TZ, or cronie (default: this machine's).")
   private @Nullable CronDaemon daemon;
 
   @Option(
@@ -237,14 +237,14 @@ final class ImportCommand implements Callable<Integer> {
     } catch (IllegalArgumentException e) {
       throw new ParameterException(spec.commandLine(), nodes.source() + ": " + e.getMessage(), e);
     }
-    CronDaemon installed =
-        Files.exists(Path.of("/usr/sbin/cron")) ? CronDaemon.DEBIAN : CronDaemon.CRONIE;
+    SchedulerZone zones = new SchedulerZone(environment);
+    CronDaemon installed = zones.ignoresCronTz() ? CronDaemon.DEBIAN : CronDaemon.CRONIE;
     String ownJava = environment.getOrDefault("JAVA_HOME", "");
     return new ImportOptions(
         set,
         prefix.matches("|.*[-/_.]") ? prefix : prefix + "/",
         host == null ? ownHost() : host,
-        zone == null ? ZoneId.systemDefault().getId() : zone,
+        zone == null ? zones.ofMachine() : zone,
         privateDirectory,
         daemon == null ? installed : daemon,
         nodes.apis(),

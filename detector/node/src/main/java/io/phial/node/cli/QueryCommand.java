@@ -14,10 +14,12 @@ abstract class QueryCommand implements Callable<Integer> {
   @Mixin ApiOptions api;
   @Mixin OutputOptions output = new OutputOptions();
   @Spec CommandSpec spec;
+  private SchedulerZone zones = new SchedulerZone(Map.of());
 
   /** Takes the node and the credentials from these variables. Call before picocli reads it. */
   final void use(Map<String, String> environment) {
     api = new ApiOptions(environment);
+    zones = new SchedulerZone(environment);
   }
 
   /** Ends the command as misused unless the condition holds. */
@@ -31,7 +33,9 @@ abstract class QueryCommand implements Callable<Integer> {
    * Times without a zone mean UTC everywhere. On a machine in another zone, that is likely a slip.
    */
   final void requireClearZone(String times, String zone) {
-    ZoneId own = ZoneId.systemDefault();
+    ZoneId shown = ZoneId.systemDefault();
+    ZoneId machine = ZoneId.of(zones.ofMachine());
+    ZoneId own = machine.normalized().equals(ZoneOffset.UTC) ? shown : machine;
     require(
         times.isEmpty()
             || !zone.isEmpty()
