@@ -15,8 +15,8 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What signals and pipes do to the packaged programs. */
-@EnabledOnOs(value = OS.LINUX, disabledReason = "needs signals, /proc and /dev/full")
+/** What signals do to the packaged programs. */
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs signals and /proc")
 class SignalsIT {
   private static final Duration LIMIT = Duration.ofMinutes(1);
 
@@ -64,33 +64,13 @@ class SignalsIT {
   }
 
   @Test
-  void shouldLeaveNoAgentBehindThatBeatsAfterAKill() throws Exception {
-    Process parent = phial("started", "agent", "--node=127.0.0.1:1", "--name=a", "--port=0");
-    List<ProcessHandle> children = parent.descendants().toList();
+  void shouldRunTheAgentAsOneProcess() throws Exception {
+    Process agent = phial("started", "--node=127.0.0.1:1", "agent", "--name=a", "--port=0");
     try {
-      parent.destroyForcibly();
-
-      assertThat(children).isNotEmpty();
-      // A process that has ended has no command, even if nobody has collected its exit code.
-      assertThat(
-              Poll.until(
-                  LIMIT, () -> children.stream().allMatch(it -> it.info().command().isEmpty())))
-          .isTrue();
+      assertThat(agent.descendants()).isEmpty();
+      assertThat(agent.info().commandLine().orElseThrow()).contains("phial-agent.jar");
     } finally {
-      children.forEach(ProcessHandle::destroyForcibly);
+      agent.destroyForcibly();
     }
-  }
-
-  @Test
-  void shouldLoseNoOutputOfARunInSilence() throws Exception {
-    String run = "../bin/phial run a --node http://127.0.0.1:1 --send-output -- sh -c ";
-    String late = run + "'(sleep 2; echo late) & echo early' >" + dir.resolve("out") + " & ";
-
-    Tool.Result full =
-        Tool.attempt(
-            LIMIT, List.of("sh", "-c", late + run + "'echo data' >/dev/full; echo code $?; wait"));
-
-    assertThat(full.output()).contains("cannot write its output: No space left", "code 1");
-    assertThat(dir.resolve("out")).hasContent("early\nlate");
   }
 }

@@ -43,7 +43,7 @@ class NodeLayeringTest {
         .check(classes);
     above.add("io.phial.node");
     for (String name :
-        "importer kubernetes alert query api ingress probe routing admin owner auth availability events view cluster gossip database replication sockets eventloop outbound datagram limits logging metrics config"
+        "importer kubernetes alert query api ingress probe routing admin owner auth availability events view cluster gossip database replication sockets eventloop outbound datagram limits logging metrics config process"
             .split(" ", -1)) {
       String layer = "io.phial.node." + name + "..";
       noClasses()

@@ -1,5 +1,6 @@
 package io.phial.node.cli;
 
+import io.phial.node.process.Wrapper;
 import io.phial.client.NameCache;
 import io.phial.common.Secret;
 import io.phial.node.NodeHandle;
@@ -51,7 +52,7 @@ public final class Main {
     lookAtSocketsOften();
     PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
     PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
-    System.exit(run(args, out, err, environment(), factory));
+    System.exit(run(args, out, err, environment(), factory, () -> Wrapper.ofProcess(List.of(args))));
   }
 
   /** Some supervisors set no HOME, although the user has one. A node keeps its data there. */
@@ -88,8 +89,9 @@ public final class Main {
       PrintWriter out,
       PrintWriter err,
       Map<String, String> environment,
-      Function<NodeConfig, NodeHandle> factory) {
-    Map<String, Supplier<Object>> commands = commands(environment, factory);
+      Function<NodeConfig, NodeHandle> factory,
+      Supplier<Wrapper> wrapper) {
+    Map<String, Supplier<Object>> commands = commands(environment, factory, wrapper);
     List<String> words = PhialCommand.canonical(args);
     String first = words.get(0);
     if (commands.containsKey(first)) {
@@ -108,11 +110,11 @@ public final class Main {
   /** Builds the command with all its subcommands. */
   static CommandLine commandLine(
       Map<String, String> environment, Function<NodeConfig, NodeHandle> factory) {
-    return assemble(commands(environment, factory), environment);
+    return assemble(commands(environment, factory, Wrapper::portable), environment);
   }
 
   private static Map<String, Supplier<Object>> commands(
-      Map<String, String> environment, Function<NodeConfig, NodeHandle> factory) {
+      Map<String, String> environment, Function<NodeConfig, NodeHandle> factory, Supplier<Wrapper> wrapper) {
     Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
     commands.put("node", () -> new NodeCommand(environment, factory, StopSignals.ofProcess()));
     commands.put("agent", AgentCommand::new);
@@ -132,7 +134,7 @@ public final class Main {
     commands.put("history", HistoryCommand::new);
     commands.put("watch", WatchCommand::new);
     commands.put("beat", () -> new BeatCommand(environment, StopSignals.ofProcess()));
-    commands.put("run", () -> new RunJobCommand(environment, StopSignals.ofProcess()));
+    commands.put("run", () -> new RunJobCommand(environment, wrapper.get()));
     commands.put("backup", BackupCommand::new);
     commands.put("restore", RestoreCommand::new);
     commands.put("config", () -> new ConfigCommand(environment));

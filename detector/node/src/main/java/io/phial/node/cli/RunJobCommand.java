@@ -1,5 +1,12 @@
 package io.phial.node.cli;
 
+import io.phial.node.process.Wrapper;
+import io.phial.node.process.OutputTail;
+import io.phial.node.process.NotStartedException;
+import io.phial.node.process.ExitStatus;
+import io.phial.node.ingress.Payloads;
+import io.phial.node.cli.SchedulerZone.Choice;
+import java.util.Set;
 import io.phial.Endpoint;
 import io.phial.client.ConnectionStatusListener;
 import io.phial.client.JobRun;
@@ -7,7 +14,6 @@ import io.phial.client.Phial;
 import io.phial.common.Secret;
 import io.phial.core.spec.Schedule;
 import io.phial.node.config.Settings;
-import java.io.IOException;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.List;
@@ -31,12 +37,10 @@ import picocli.CommandLine.Spec;
     })
 final class RunJobCommand implements Callable<Integer> {
 
-  private static final int NOT_STARTED = 127;
-  private static final int SIGTERM = 15;
+  private static final Set<String> SHELL_WORDS = Set.of("cd", ".", "source", "export", "exec");
 
-  private final StopSignals signals;
-  private final OutputTail output = new OutputTail();
-  private @Nullable Process process;
+  private final Wrapper wrapper;
+  private final SchedulerZone zones;
   private volatile String refusal = "";
 
   @Parameters(index = "0", paramLabel = "NAME", description = "The job's name.")
@@ -66,7 +70,7 @@ final class RunJobCommand implements Callable<Integer> {
   @Option(
       names = "--tz",
       paramLabel = "ZONE",
-      description = "The time zone of --cron, such as Europe/Berlin (default: this machine's).")
+      description = "The time zone of --cron, such as Europe/Berlin (default: the one that cron uses).")
   private @Nullable String timeZone;
 
   @Option(
@@ -86,9 +90,10 @@ final class RunJobCommand implements Callable<Integer> {
 
   @Spec private CommandSpec spec;
 
-  RunJobCommand(Map<String, String> environment, StopSignals signals) {
+  RunJobCommand(Map<String, String> environment, Wrapper wrapper) {
     this.options = new ClientOptions(environment);
-    this.signals = signals;
+    this.zones = new SchedulerZone(environment);
+    this.wrapper = wrapper;
   }
 
   @Override
@@ -99,9 +104,7 @@ final class RunJobCommand implements Callable<Integer> {
     }
     boolean isPiped = sendsOutput && options.useHttp();
     if (sendsOutput && !isPiped) {
-      spec.commandLine()
-          .getErr()
-          .println("phial: sends no output, because --node names only a TCP port; give a URL");
+      say("sends no output, because --node names only a TCP port; give a URL");
     }
     JobRun run;
     try {
@@ -115,7 +118,7 @@ final class RunJobCommand implements Callable<Integer> {
           marked.isEmpty() ? command : marked,
           Objects.requireNonNullElse(e.getMessage(), e.toString()));
     }
-    return watch(run, isPiped);
+    return watch(run, isPiped ? new OutputTail(Payloads.LOG_BYTES) : null);
   }
 
   /** Returns the words after {@code --}, if any. */
@@ -126,34 +129,31 @@ final class RunJobCommand implements Callable<Integer> {
   /** Runs a command without reporting it. A mistyped option must not cost a backup. */
   int runUnwatched(List<String> words, String problem) throws InterruptedException {
     command = words;
-    spec.commandLine().getErr().println("phial: NOT WATCHED: " + Secret.quote(problem));
+    say("NOT WATCHED: " + Secret.quote(problem));
     try {
-      return start(false).waitFor();
-    } catch (IOException e) {
+      return wrapper.endLike(wrapper.run(command, Settings::removeSecrets, null));
+    } catch (NotStartedException e) {
       notStarted(e);
-      return NOT_STARTED;
+      return e.exitCode();
     }
   }
 
-  private int watch(JobRun run, boolean isPiped) throws InterruptedException {
+  private int watch(JobRun run, @Nullable OutputTail output) throws InterruptedException {
+    ExitStatus status;
     try {
-      int exitCode = start(isPiped).waitFor();
-      output.settle();
-      boolean hasLostOutput = exitCode == 0 && !output.failure().isEmpty();
-      // Only Windows has other exit codes.
-      boolean isConfirmed =
-          hasLostOutput
-              ? run.fail(output.failure())
-              : run.end(exitCode >>> 8 == 0 ? exitCode : 255, exitCode == 0 ? "" : output.text());
-      output.awaitEnd();
-      if (!output.failure().isEmpty()) {
-        spec.commandLine().getErr().println("phial: " + id + ": " + output.failure());
-        exitCode = exitCode == 0 ? Main.FAILED : exitCode;
-      }
-      return finish(isConfirmed, exitCode);
-    } catch (IOException e) {
-      return finish(run.fail(notStarted(e)), NOT_STARTED);
+      status = wrapper.run(command, Settings::removeSecrets, output);
+    } catch (NotStartedException e) {
+      return finish(run.fail(notStarted(e)), ExitStatus.exited(e.exitCode()));
     }
+    if (output != null && !output.failure().isEmpty()) {
+      say(id + ": " + output.failure());
+      if (status.code() == 0) {
+        return finish(run.fail(output.failure()), ExitStatus.exited(Main.FAILED));
+      }
+    }
+    // Only Windows has other exit codes.
+    int code = status.code() >>> 8 == 0 ? status.code() : 255;
+    return finish(run.end(code, code == 0 || output == null ? "" : output.text()), status);
   }
 
   private Phial.Builder scheduled(Phial.Builder builder) {
@@ -162,9 +162,16 @@ final class RunJobCommand implements Callable<Integer> {
     } else if (cron == null && timeZone != null) {
       throw new IllegalArgumentException("tz needs --cron");
     } else if (cron != null) {
-      String zone = timeZone == null ? ZoneId.systemDefault().getId() : timeZone;
-      Schedule checked = new Schedule(cron, zone, 0, 0, 0);
+      Choice choice = timeZone == null ? zones.ofThisRun() : new Choice(timeZone, "");
+      Schedule checked = new Schedule(cron, choice.zone(), 0, 0, 0);
       if (!checked.cron().isEmpty()) {
+        if (!choice.doubt().isEmpty() && checked.zone().equals(choice.zone())) {
+          say(
+              Terminal.escape(choice.doubt())
+                  + "; the schedule is read in the zone "
+                  + choice.zone()
+                  + ". Give --tz to settle this");
+        }
         builder.cron(checked.cron(), ZoneId.of(checked.zone()));
       } else if (checked.intervalNanos() > 0) {
         builder.interval(Duration.ofNanos(checked.intervalNanos()));
@@ -176,53 +183,28 @@ final class RunJobCommand implements Callable<Integer> {
   }
 
   /** Leaves out the rest of a shell command that was given as one word: it may hold a password. */
-  private String notStarted(IOException e) {
-    String given = command.get(0);
+  private String notStarted(NotStartedException e) {
+    String given = command.getFirst();
     String shown = given.replaceFirst("(?s)(?<=[=\\s]).+", Secret.MASK);
-    String advice = shown.equals(given) ? "" : "; put a shell command after 'sh -c'";
-    String message = String.valueOf(e.getMessage()).replace(given, shown);
-    spec.commandLine().getErr().println("phial: " + message + advice);
-    return "cannot start " + shown;
-  }
-
-  // The lock makes a signal that arrives during the start wait for the process.
-  private synchronized Process start(boolean isPiped) throws IOException, InterruptedException {
-    signals.forwardTo(this::forward);
-    ProcessBuilder builder = new ProcessBuilder(RawArguments.exact(command)).inheritIO();
-    Settings.removeSecrets(builder.environment());
-    process = isPiped ? output.start(builder) : builder.start();
-    return process;
-  }
-
-  private synchronized void forward(int signal) {
-    Process running = process;
-    if (running == null || !running.isAlive()) {
-      return;
-    }
-    try {
-      if (signal == SIGTERM) {
-        // Process.destroy would also close the pipes of the output.
-        running.toHandle().destroy();
-      } else {
-        new ProcessBuilder("/bin/sh", "-c", "kill -" + signal + " " + running.pid()).start();
-      }
-    } catch (IOException e) {
-      // Without a shell, Java can only send SIGTERM.
-      running.toHandle().destroy();
-    }
+    boolean isForShell = !shown.equals(given) || SHELL_WORDS.contains(given);
+    String reason = "cannot start " + shown + ": " + e.getMessage();
+    say(reason + (isForShell ? "; put a shell's whole line in quotes after 'sh -c'" : ""));
+    return reason;
   }
 
   // Another exit code could make a scheduler repeat a successful command. The SDK has said why.
-  private int finish(boolean isConfirmed, int exitCode) {
+  private int finish(boolean isConfirmed, ExitStatus status) {
     if (!isConfirmed) {
-      spec.commandLine()
-          .getErr()
-          .println(
-              "phial: NOT WATCHED: no node has confirmed this run of "
-                  + id
-                  + (refusal.isEmpty() ? "" : ": " + Terminal.escape(refusal)));
+      say(
+          "NOT WATCHED: no node has confirmed this run of "
+              + id
+              + (refusal.isEmpty() ? "" : ": " + Terminal.escape(refusal)));
     }
-    return exitCode;
+    return wrapper.endLike(status);
+  }
+
+  private void say(String message) {
+    spec.commandLine().getErr().println("phial: " + message);
   }
 
   private final class Refusals implements ConnectionStatusListener {

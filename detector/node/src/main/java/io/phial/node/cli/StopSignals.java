@@ -5,7 +5,6 @@ import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +23,6 @@ public final class StopSignals {
   private final CountDownLatch requested = new CountDownLatch(1);
   private final CountDownLatch finished = new CountDownLatch(1);
   private final boolean isOfProcess;
-  private volatile @Nullable IntConsumer forward;
   private volatile @Nullable Runnable onHangUp;
 
   private StopSignals(boolean isOfProcess) {
@@ -58,12 +56,6 @@ public final class StopSignals {
         return;
       }
     }
-  }
-
-  /** Installs handlers that only pass on the number of each signal. */
-  void forwardTo(IntConsumer receiver) {
-    forward = receiver;
-    install(0);
   }
 
   /** Lets SIGHUP run this instead of requesting a stop. */
@@ -109,11 +101,6 @@ public final class StopSignals {
   }
 
   private @Nullable Object onSignal(int number) {
-    IntConsumer receiver = forward;
-    if (receiver != null) {
-      receiver.accept(number);
-      return null;
-    }
     Runnable action = onHangUp;
     if (number == SIGHUP && action != null) {
       action.run();

@@ -1,5 +1,6 @@
 package io.phial.node.cli;
 
+import io.phial.node.process.Wrapper;
 import io.phial.node.NodeHandle;
 import io.phial.node.config.NodeConfig;
 import java.io.PrintWriter;
@@ -23,7 +24,8 @@ public final class CommandLineFixture {
         new PrintWriter(out, true),
         new PrintWriter(err, true),
         environment,
-        CommandLineFixture::none);
+        CommandLineFixture::none,
+ Wrapper::portable);
   }
 
   /** Returns what the commands wrote to stdout. */

@@ -105,6 +105,8 @@ class LauncherTest {
             "run|backup|--cron|0 3 * * *|--send-output|--|sh|job|-x|a b||--|*",
                 "[-x][a b][][--][*]",
             "--node|n1|run|--every=1h|backup|--typo|--|sh|job", "",
+            "run|backup|--cron|0|3|*|--|sh|job", "",
+            "run|--|sh|job", "",
             "run|backup|sh|--grace|1m|job|now", "[now]");
     for (var line : argumentsByLine.entrySet()) {
       Process process = start(line.getKey().split("\\|", -1));
