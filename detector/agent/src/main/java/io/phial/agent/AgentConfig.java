@@ -178,12 +178,8 @@ record AgentConfig(
       String name = text(AgentOption.NAME).isEmpty() ? host : text(AgentOption.NAME);
       String group = text(AgentOption.GROUP);
       String id = group.isEmpty() ? name : group + "/" + name;
-      if (!ClientIds.isAsciiWord(id) || id.indexOf('=') >= 0) {
-        problems.add(
-            "--group and --name must form an id of 1 to 128 printable characters without"
-                + " spaces or =, was '"
-                + id
-                + "'");
+      if (!ClientIds.isValid(id)) {
+        problems.add("--group and --name must form an id, which " + ClientIds.problem(id));
       }
       Matcher http = HTTP.matcher(text(AgentOption.HTTP));
       boolean isHttp = http.matches();
@@ -225,7 +221,7 @@ record AgentConfig(
               .equals("true"),
           optional(
               AgentOption.PAYLOAD,
-              "at most 64 printable characters without spaces",
+              "at most 64 bytes of printable UTF-8 without spaces",
               BeatLine::isPayload),
           ownPort(AgentOption.PORT),
           users(environment, credentials),

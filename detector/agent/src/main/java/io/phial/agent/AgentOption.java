@@ -67,7 +67,7 @@ enum AgentOption {
       "false",
       "Serve /readyz on the health port. It fails until the first good check, and while the nodes"
           + " eject the program because it is sick."),
-  PAYLOAD("", "Payload of the first heartbeat, up to 64 printable characters."),
+  PAYLOAD("", "Payload of the first heartbeat, up to 64 bytes without spaces."),
   PORT(
       "7171",
       "Port of the local API, on 127.0.0.1 only. 0 picks a free port, which lets several agents share a machine."),

@@ -7,7 +7,6 @@ import io.phial.protocol.ProtocolTimes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
-import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -35,7 +34,7 @@ final class EjectionRequests implements EjectionLease.Nodes {
               .findFirst()
               .orElseThrow(() -> new IOException("cannot resolve any of " + nodes.endpoints()));
     }
-    String id = URLEncoder.encode(config.id(), StandardCharsets.UTF_8);
+    String id = NodeApi.encoded(config.id());
     HttpURLConnection request =
         node.request(
             "/v1/ejections/" + id + "?state=" + state + "&ejected=" + isEjected,

@@ -156,7 +156,7 @@ final class LocalApi {
   private String group(Map<String, String> parameters) {
     String group = parameters.getOrDefault("group", config.group());
     if (!group.isEmpty() && !ClientIds.isValid(group)) {
-      throw new IllegalArgumentException("group must be printable without spaces, was " + group);
+      throw new IllegalArgumentException("group " + ClientIds.problem(group));
     }
     return group;
   }

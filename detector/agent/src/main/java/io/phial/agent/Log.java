@@ -1,5 +1,7 @@
 package io.phial.agent;
 
+import java.nio.charset.StandardCharsets;
+import io.phial.common.PrintableText;
 import java.io.PrintStream;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -17,10 +19,11 @@ final class Log {
     StringBuilder text = new StringBuilder();
     text.append(Instant.now().truncatedTo(ChronoUnit.MILLIS)).append(" agent ").append(words);
     for (int i = 0; i + 1 < keysAndValues.length; i += 2) {
-      String value = String.valueOf(keysAndValues[i + 1]).replaceAll("[^ -~]", "?");
+      String value = PrintableText.masked(String.valueOf(keysAndValues[i + 1]), '?');
       text.append(' ').append(keysAndValues[i]).append('=');
       text.append(value.indexOf(' ') >= 0 ? '"' + value + '"' : value);
     }
-    out.println(text);
+    // The stream's own charset is ASCII in a container without a locale.
+    out.writeBytes(text.append('\n').toString().getBytes(StandardCharsets.UTF_8));
   }
 }

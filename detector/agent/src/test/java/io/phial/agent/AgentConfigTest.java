@@ -108,7 +108,7 @@ class AgentConfigTest {
             "1",
             "--tcp=0",
             "--name");
-    assertThatThrownBy(() -> AgentConfig.load(flags, Map.of("HOSTNAME", "a b")))
+    assertThatThrownBy(() -> AgentConfig.load(flags, Map.of("HOSTNAME", "a\tb")))
         .isInstanceOf(AgentConfig.Refused.class)
         .hasMessageContaining("unknown flag --prot")
         .hasMessageNotContaining("unknown flag 1")

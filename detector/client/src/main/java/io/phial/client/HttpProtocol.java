@@ -1,5 +1,6 @@
 package io.phial.client;
 
+import static io.phial.client.access.NodeApi.encoded;
 import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
 
@@ -8,8 +9,6 @@ import io.phial.common.Bounds;
 import io.phial.protocol.CheckResults;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.LineParser;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -197,7 +196,7 @@ final class HttpProtocol extends ClientProtocol {
           case FAILED_CHECK -> service() + failedCheck(how);
           // A failure needs DELETE, and only an exit code makes that the end of a run.
           case RUN_START, RUN_END ->
-              "&" + how.replaceAll("[\"<>\\\\^`{|}]", "?") + (isFailedRun ? "&exit=0" : "");
+              "&" + how + (isFailedRun ? "&exit=0" : "");
         };
     boolean isPut =
         (durableReports.isRun() && !isFailedRun)
@@ -228,10 +227,6 @@ final class HttpProtocol extends ClientProtocol {
         + "/beat?incarnation="
         + options.incarnation()
         + query;
-  }
-
-  private static String encoded(String text) {
-    return URLEncoder.encode(text, StandardCharsets.UTF_8);
   }
 
   /** Returns the parameters that declare this client. */

@@ -1,5 +1,7 @@
 package io.phial.client;
 
+import java.nio.charset.StandardCharsets;
+import java.net.URLEncoder;
 import io.phial.client.DurableReport.Kind;
 import io.phial.common.Bounds;
 import io.phial.protocol.LineParser;
@@ -74,14 +76,9 @@ public final class JobRun {
     return confirmed;
   }
 
-  /** Encodes a parameter so that it stays as short as its value. */
+  /** Encodes a parameter of a query. */
   static String parameter(String name, String value) {
-    return name
-        + "="
-        + value
-            .replace('\t', ' ')
-            .replaceAll("[^ -~]|[%&#]", "?")
-            .replace("+", "%2B")
-            .replace(' ', '+');
+    // A query may contain slashes and commas, and schedules are full of them.
+    return name + "=" + URLEncoder.encode(value.replace('\t', ' '), StandardCharsets.UTF_8).replace("%2F", "/").replace("%2C", ",");
   }
 }

@@ -100,7 +100,7 @@ public final class Phial implements AutoCloseable {
   /**
    * Starts a client that beats once a second, over UDP unless the nodes start with tls://.
    *
-   * @param id the client id, 1 to 128 printable ASCII characters without spaces
+   * @param id the client id, 1 to 128 bytes of printable UTF-8
    * @param nodes host:port of 1 to 64 nodes, the preferred one first
    * @throws IllegalArgumentException if an argument is invalid
    */
@@ -221,7 +221,7 @@ public final class Phial implements AutoCloseable {
    * Reports that the program has failed and stops this client. The cluster declares it DEAD
    * immediately, even if it was not registered yet. A later {@link #close} does nothing.
    *
-   * @param how a human-readable reason, truncated to 100 characters
+   * @param how a human-readable reason, truncated to 100 characters, or to 100 bytes over UDP
    * @return true if the cluster confirmed the failure
    */
   public boolean gone(String how) {
@@ -369,7 +369,7 @@ public final class Phial implements AutoCloseable {
       return Credentials.of(this);
     }
 
-    /** Sets the client id: 1 to 128 printable ASCII characters without spaces. Required. */
+    /** Sets the client id: 1 to 128 bytes of printable UTF-8. Required. */
     public Builder id(String value) {
       id = value;
       return this;
@@ -592,8 +592,8 @@ public final class Phial implements AutoCloseable {
     /**
      * Sends a text with the beats, such as the program's address or version.
      *
-     * @param value empty sends none. The last 64 characters are sent, with {@code _} for spaces and
-     *     for all that is not printable ASCII.
+     * @param value empty sends none. The last 64 bytes are sent, with {@code _} for spaces and
+     *     for all that is not printable.
      */
     public Builder payload(String value) {
       payload = BeatLine.toPayload(value);

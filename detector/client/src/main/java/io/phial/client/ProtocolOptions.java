@@ -15,7 +15,7 @@ import java.util.List;
 /**
  * The validated options of a client.
  *
- * @param id 1 to 128 printable characters without spaces
+ * @param id 1 to 128 bytes of printable UTF-8
  * @param nodes 1 to 64 nodes of one cluster; the first is tried first
  * @param transport UDP or TCP
  * @param intervalNanos the promised time between beats
@@ -25,7 +25,7 @@ import java.util.List;
  * @param traits the traits that the client declares
  * @param backgroundNanosMax the longest background interval over TCP
  * @param answerEvery one in this many datagrams requests an ack, 1 to {@value #ANSWER_EVERY_MAX}
- * @param payload ASCII text sent with each beat that requests an ack; empty for none
+ * @param payload text sent with each beat that requests an ack; empty for none
  */
 record ProtocolOptions(
     String id,
@@ -50,10 +50,8 @@ record ProtocolOptions(
 
   ProtocolOptions {
     nodes = List.copyOf(nodes);
-    String idBound = "1 to 128 printable characters without spaces and must not start with tcp:";
-    check(ClientIds.isAsciiWord(id), "id", idBound, "'" + id + "'");
-    if (transport == Transport.TCP && id.indexOf('=') >= 0) {
-      throw new IllegalArgumentException("id must not contain = over TCP, was '" + id + "'");
+    if (!ClientIds.isValid(id)) {
+      throw new IllegalArgumentException("id " + ClientIds.problem(id));
     }
     check(!nodes.isEmpty() && nodes.size() <= NODES_MAX, "nodes", "1 to 64", nodes.size());
     check(

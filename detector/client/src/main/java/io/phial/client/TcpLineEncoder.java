@@ -12,7 +12,7 @@ final class TcpLineEncoder {
   private TcpLineEncoder() {}
 
   static byte[] of(String text) {
-    return (text + "\n").getBytes(StandardCharsets.US_ASCII);
+    return (text + "\n").getBytes(StandardCharsets.UTF_8);
   }
 
   static byte[] beat(String payload) {

@@ -4,6 +4,9 @@ import static io.phial.client.ProtocolOptions.ACK_TIMEOUT_NANOS_MAX;
 import static io.phial.common.Nanos.DAY;
 import static io.phial.common.Nanos.MILLI;
 
+import java.nio.charset.StandardCharsets;
+import java.io.ByteArrayOutputStream;
+import io.phial.common.PrintableText;
 import io.phial.Endpoint;
 import io.phial.client.DurableReport.Kind;
 import io.phial.client.access.AccessErrorText;
@@ -41,7 +44,8 @@ final class TcpProtocol extends ClientProtocol {
   private final UnacknowledgedBeats waiting = new UnacknowledgedBeats();
   private final ConnectionTimeouts timeout;
   private final RedirectPolicy hints = new RedirectPolicy();
-  private final StringBuilder line = new StringBuilder();
+  private final ByteArrayOutputStream line = new ByteArrayOutputStream();
+  private final AsciiFallback fallback;
 
   private State state = State.PAUSING;
   private long dueNanos;
@@ -72,6 +76,7 @@ final class TcpProtocol extends ClientProtocol {
       RandomGenerator random,
       TcpActions out) {
     super(options, listener, random);
+    this.fallback = new AsciiFallback(options.id());
     this.out = out;
     this.backoff = new Backoff(random);
     this.timeout = new ConnectionTimeouts(options.nodes().size());
@@ -136,13 +141,13 @@ final class TcpProtocol extends ClientProtocol {
       waiting.add(nowNanos);
       String how = durableReports.how();
       if (durableReports.isRun()) {
-        out.write(declaration.run(how));
+        out.write(fallback.apply(declaration.run(how)));
       } else if (durableReports.is(Kind.FAILED_CHECK)) {
-        out.write(declaration.down(how));
+        out.write(fallback.apply(declaration.down(how)));
       } else if (durableReports.isFailedCheck()) {
-        out.write(declaration.down(new FailedCheck(FailedCheck.State.FAILED, 0, how).encode()));
+        out.write(fallback.apply(declaration.down(new FailedCheck(FailedCheck.State.FAILED, 0, how).encode())));
       } else {
-        out.write(TcpLineEncoder.ended(durableReports.is(Kind.GOODBYE) ? "BYE" : "GONE", how));
+        out.write(fallback.apply(TcpLineEncoder.ended(durableReports.is(Kind.GOODBYE) ? "BYE" : "GONE", how)));
       }
     }
     return isEnding();
@@ -225,7 +230,7 @@ final class TcpProtocol extends ClientProtocol {
     dueNanos = nowNanos + timeout.connectNanos(attempts, tracker.size(), nowNanos);
     waiting.clear();
 
-    line.setLength(0);
+    line.reset();
     closeReason = "";
     out.connect(tracker.node());
   }
@@ -270,7 +275,7 @@ final class TcpProtocol extends ClientProtocol {
     silenceNanos = nowNanos - writtenNanos;
     writtenNanos = nowNanos;
     waiting.add(nowNanos);
-    out.write(bytes);
+    out.write(fallback.apply(bytes));
     results.onBeat();
     sendResultsIfDue(nowNanos);
   }
@@ -284,17 +289,17 @@ final class TcpProtocol extends ClientProtocol {
 
   private void sendResults(long nowNanos) {
     writtenNanos = nowNanos;
-    out.write(TcpLineEncoder.of(ChecksLine.encode(takeResults())));
+    out.write(fallback.apply(TcpLineEncoder.of(ChecksLine.encode(takeResults()))));
   }
 
   void onBytes(byte[] data, int length, long nowNanos) {
     for (int i = 0; i < length && state == State.OPEN && !isDone(); i++) {
       if (data[i] == '\n') {
-        String text = line.toString();
-        line.setLength(0);
+        String text = line.toString(StandardCharsets.UTF_8);
+        line.reset();
         onLine(text, nowNanos);
-      } else if (line.length() < LINE_BYTES_MAX) {
-        line.append((char) (data[i] & 0xff));
+      } else if (line.size() < LINE_BYTES_MAX) {
+        line.write(data[i]);
       } else {
         fail("sent a line that is too long", nowNanos);
       }
@@ -318,11 +323,15 @@ final class TcpProtocol extends ClientProtocol {
     } else if (text.startsWith("ERR ")) {
       onError(text, nowNanos);
     } else if (closeReason.isEmpty() && !text.isBlank()) {
-      closeReason = "not a Phial node, it replied " + text.strip().replaceAll("[^ -~]", "?");
+      closeReason = "not a Phial node, it replied " + PrintableText.masked(text.strip(), '?');
     }
   }
 
   private void onError(String text, long nowNanos) {
+    if (fallback.onError(text)) {
+      fail("is older, and takes only ASCII: " + text.substring(4), nowNanos);
+      return;
+    }
     // If the node also closes the connection, wait the requested time before reconnecting.
     retryAfterNanos = Backoff.askedNanos(text);
     if (text.contains(Refused.NOT_REACHED)) {

@@ -1,17 +1,24 @@
 package io.phial.client;
 
 import static io.phial.common.Nanos.MILLI;
-import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import java.util.regex.Pattern;
+import io.phial.protocol.LineIds;
+import io.phial.common.PrintableText;
 import io.phial.protocol.BeatLine;
 import io.phial.protocol.ClientTraits;
-import io.phial.protocol.LineParser;
 
 /**
  * Builds the lines in which a TCP client declares its id, interval and NAT timeout. Not
  * thread-safe.
  */
 final class TcpRegistrationLines {
+  /** What every node takes, also one of 0.3.0. The escapes in an id come on top. */
+  private static final int LINE_BYTES_MAX = 640;
+
+  /** An escape that is cut, or the escapes of a character of UTF-8 that lacks its last byte. */
+  private static final Pattern CUT_CHARACTER =
+      Pattern.compile("(?:%[CD].|%E.(?:%[89AB].)?|%F.(?:%[89AB].){0,2})?(?:%.?)?$");
 
   private final ProtocolOptions options;
   private final IntervalPolicy pace;
@@ -39,6 +46,10 @@ final class TcpRegistrationLines {
    * @param silenceMillis to announce, 0 for none
    */
   byte[] first(String payload, int silenceMillis) {
+    return TcpLineEncoder.of(declaration(payload, silenceMillis));
+  }
+
+  private String declaration(String payload, int silenceMillis) {
     due = false;
     int limitSeconds = pace.limitSeconds();
     toldLimitSeconds = limitSeconds;
@@ -57,24 +68,26 @@ final class TcpRegistrationLines {
             pace.follows(),
             known.after(options.traits()),
             silenceMillis);
-    return TcpLineEncoder.of(line.encode());
+    return line.encode();
   }
 
   /** The only line of a connection that reports a failed check. A long cause loses its end. */
   byte[] down(String check) {
-    String client = new String(first("", 0), US_ASCII).strip().replaceFirst("HEARTBEAT", "DOWN");
+    String client = declaration("", 0).replaceFirst("HEARTBEAT", "DOWN");
     String interval = pace.isLeft() ? " interval=" + pace.intervalNanos() / MILLI + "ms " : " ";
     return TcpLineEncoder.of(fitting(client + interval + check));
   }
 
   /** The only line of a connection that reports a step of a run. A long reason loses its end. */
   byte[] run(String query) {
-    String line = "RUN " + options.id() + " incarnation=" + options.incarnation() + "&" + query;
-    return TcpLineEncoder.of(fitting(line).replaceFirst("%2?$", ""));
+    String id = LineIds.encodeForRun(options.id());
+    String line = fitting("RUN " + id + " incarnation=" + options.incarnation() + "&" + query);
+    return TcpLineEncoder.of(CUT_CHARACTER.matcher(line).replaceFirst(""));
   }
 
-  private static String fitting(String line) {
-    return line.substring(0, Math.min(line.length(), LineParser.LINE_BYTES_MAX));
+  private String fitting(String line) {
+    int escapes = LineIds.encode(options.id()).length() - options.id().length();
+    return PrintableText.startInBytes(line, LINE_BYTES_MAX + (line.startsWith("= ", line.indexOf(' ') + 1) ? escapes : 0));
   }
 
   /** Builds a subsequent line, including any pending declaration. */

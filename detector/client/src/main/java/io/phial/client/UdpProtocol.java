@@ -2,7 +2,7 @@ package io.phial.client;
 
 import static io.phial.client.ProtocolOptions.ACK_TIMEOUT_NANOS_MAX;
 import static io.phial.common.Nanos.MILLI;
-import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.phial.client.DurableReport.Kind;
 import io.phial.protocol.BeatCodec;
@@ -491,7 +491,7 @@ final class UdpProtocol extends ClientProtocol {
     }
     return payload.isEmpty()
         ? BeatCodec.beat(key, session, counter)
-        : BeatCodec.beat(key, session, counter, payload.getBytes(US_ASCII));
+        : BeatCodec.beat(key, session, counter, payload.getBytes(UTF_8));
   }
 
   /** While an answer is missing, each beat asks for one. */

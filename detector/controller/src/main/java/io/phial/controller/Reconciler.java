@@ -1,5 +1,6 @@
 package io.phial.controller;
 
+import io.phial.common.PrintableText;
 import io.phial.common.FairShares;
 import io.phial.common.UsageCounts;
 import io.phial.controller.JobRules.Event;
@@ -54,8 +55,11 @@ final class Reconciler {
   private static final String MANAGED_BY = "managed-by";
   private static final String CURSOR = "cursor";
   private static final Pattern SPACES = Pattern.compile("\\s+");
-  private static final Pattern UNPRINTABLE = Pattern.compile("[^ -~]");
   private static final int LINE_CHARS_MAX = 240;
+
+  /** Keeps the request's line short, in which each byte may take three. */
+  private static final int LINE_BYTES_MAX = 480;
+
   private static final int FORGOTTEN_PER_PASS_MAX = 100;
   private static final long LIST_MILLIS = 60_000;
   private static final long SWEEP_MILLIS = 5_000;
@@ -534,8 +538,7 @@ final class Reconciler {
 
   /** Makes one line that the nodes accept as a fault. */
   static String line(String text) {
-    String plain =
-        UNPRINTABLE.matcher(SPACES.matcher(text).replaceAll(" ")).replaceAll("?").strip();
-    return plain.substring(0, Math.min(plain.length(), LINE_CHARS_MAX)).strip();
+    String plain = PrintableText.line(SPACES.matcher(text).replaceAll(" "), LINE_CHARS_MAX);
+    return PrintableText.startInBytes(plain, LINE_BYTES_MAX).strip();
   }
 }

@@ -1,21 +1,25 @@
 package io.phial.core;
 
+import io.phial.core.spec.ClientSpec;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.regex.Pattern;
 
 /** Converts payloads to text for display and JSON. */
 public final class PayloadText {
   private static final String BASE64 = "base64:";
 
+  /** ECMA-48: control sequences such as colours, commands such as links, and other escapes. */
+  private static final Pattern ESCAPES =
+      Pattern.compile("\\e(?:\\[[0-?]*+[ -/]*+[@-~]|][^\\a\\e\\n]*+(?:\\a|\\e\\\\)|[ -/]++[0-~])");
+
   private PayloadText() {}
 
-  /** Like {@link #of}, but for people: a log loses its colours, and survives a few stray bytes. */
-  public static String readable(byte[] payload) {
-    String text = new String(payload, StandardCharsets.UTF_8);
-    boolean isBinary = 8 * text.chars().filter(c -> c == 0xFFFD).count() > text.length();
-    return isBinary ? of(payload) : text.replaceAll("\\e\\[[0-9;?]*[A-Za-z]", "");
+  /** Returns the log of a job, or the payload of any other client. */
+  public static String of(ClientSpec client, byte[] payload) {
+    return client.isJob() ? log(payload) : of(payload);
   }
 
   /**
@@ -27,5 +31,15 @@ public final class PayloadText {
     } catch (CharacterCodingException e) {
       return BASE64 + Base64.getEncoder().encodeToString(payload);
     }
+  }
+
+  /** Returns a log without its colours, and with U+FFFD for the bytes that are not UTF-8. */
+  public static String log(byte[] log) {
+    return withoutColours(new String(log, StandardCharsets.UTF_8));
+  }
+
+  /** Removes the escape sequences that were meant for a terminal. */
+  public static String withoutColours(String text) {
+    return ESCAPES.matcher(text).replaceAll("");
   }
 }

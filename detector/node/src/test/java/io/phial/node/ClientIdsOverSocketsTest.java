@@ -128,11 +128,11 @@ class ClientIdsOverSocketsTest {
         "Tür 2",
         send(node.info().tcp().port(), "HEARTBEAT Tür 2 interval=1s\n").getLocalPort());
     try (DatagramSocket socket = new DatagramSocket()) {
-      byte[] hello = new RegistrationMessage.Hello(1, 0, 1, 1_000, "a b").encode();
+      byte[] hello = new RegistrationMessage.Hello(1, 0, 1, 1_000, "a\tb").encode();
       socket.send(
           new DatagramPacket(
               hello, hello.length, InetAddress.getLoopbackAddress(), node.info().udp().port()));
-      untilRefused("udp", "a b", socket.getLocalPort());
+      untilRefused("udp", "a?b", socket.getLocalPort());
     }
   }
 

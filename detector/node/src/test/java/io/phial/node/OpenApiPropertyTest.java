@@ -208,7 +208,7 @@ class OpenApiPropertyTest {
   @Example
   void shouldCallASessionBeyondTheLimitsInvalid() throws Exception {
     for (var bad :
-        List.of(Map.of("grace", "32d"), Map.of("interval", "25h"), Map.of("id", "a b"))) {
+        List.of(Map.of("grace", "32d"), Map.of("interval", "25h"), Map.of("id", "tcp:1"))) {
       assertThat(send(new Call("openSession", bad, 0))).as("%s", bad).isEqualTo(400);
     }
   }

@@ -1,8 +1,9 @@
 package io.phial.protocol;
 
 import static io.phial.common.Bounds.check;
-import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.phial.common.PrintableText;
 import io.phial.common.ByteArrayNumbers;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -37,12 +38,15 @@ public final class BeatCodec {
   /** Length of an announcement of silence: {@value}. */
   public static final int ANNOUNCEMENT_BYTES = 18;
 
+  /** A reason is UTF-8, padded with spaces to this length. */
+  private static final int REASON_BYTES = 100;
+
   /** Length of a failure: {@value}. Spaces fill up its reason. */
-  public static final int FAILURE_BYTES = GOODBYE_BYTES + LineParser.GONE_CHARACTERS_MAX;
+  public static final int FAILURE_BYTES = GOODBYE_BYTES + REASON_BYTES;
 
   // The results of checks: count 8, failed 8, period in ms 4, and the cause as in a failure.
   private static final int CAUSE_AT = GOODBYE_BYTES + 20;
-  private static final int CHECKS_BYTES = CAUSE_AT + LineParser.GONE_CHARACTERS_MAX;
+  private static final int CHECKS_BYTES = CAUSE_AT + REASON_BYTES;
 
   /** The longest silence that can be announced, in milliseconds: {@value}. */
   public static final int SILENCE_MILLIS_MAX = 86_400_000;
@@ -235,12 +239,12 @@ public final class BeatCodec {
         ByteArrayNumbers.get(data, GOODBYE_BYTES, 8),
         ByteArrayNumbers.get(data, GOODBYE_BYTES + 8, 8),
         ByteArrayNumbers.get(data, GOODBYE_BYTES + 16, 4),
-        new String(data, CAUSE_AT, LineParser.GONE_CHARACTERS_MAX, US_ASCII));
+        new String(data, CAUSE_AT, REASON_BYTES, UTF_8));
   }
 
   private static byte[] endingWith(String reason, byte[] data) {
-    int from = data.length - LineParser.GONE_CHARACTERS_MAX;
-    byte[] text = LineParser.reason(reason).getBytes(US_ASCII);
+    int from = data.length - REASON_BYTES;
+    byte[] text = PrintableText.startInBytes(LineParser.reason(reason), REASON_BYTES).getBytes(UTF_8);
     Arrays.fill(data, from, data.length, (byte) ' ');
     System.arraycopy(text, 0, data, from, text.length);
     return data;
@@ -249,7 +253,7 @@ public final class BeatCodec {
   /** Returns the printable reason of a failure. */
   public static String reason(byte[] failure) {
     return LineParser.reason(
-        new String(failure, GOODBYE_BYTES, LineParser.GONE_CHARACTERS_MAX, US_ASCII));
+        new String(failure, GOODBYE_BYTES, REASON_BYTES, UTF_8));
   }
 
   /**

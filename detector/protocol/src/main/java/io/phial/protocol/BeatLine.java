@@ -2,6 +2,7 @@ package io.phial.protocol;
 
 import static io.phial.protocol.ClientTraits.Mode.BACKGROUND;
 
+import io.phial.common.PrintableText;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -15,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param id a valid client id, or empty: the connection stays anonymous
  * @param intervalMillis the declared interval, or 0 if absent
  * @param incarnation the declared incarnation, or 0 if absent
- * @param payload the client's status, 1 to {@value #PAYLOAD_CHARACTERS_MAX} printable ASCII
- *     characters without spaces; empty if absent
+ * @param payload the client's status, 1 to {@value #PAYLOAD_BYTES_MAX} bytes of printable UTF-8
+ *     without spaces; empty if absent
  * @param canPing true when the client answers {@code PING} with {@code PONG}
  * @param canMove true when the client understands {@code MOVED}
  * @param canFollow true when the client obeys an {@link IntervalLine}
@@ -33,8 +34,8 @@ public record BeatLine(
     boolean canFollow,
     ClientTraits traits,
     int silenceMillis) {
-  /** Maximum payload length in characters: {@value}. */
-  public static final int PAYLOAD_CHARACTERS_MAX = 64;
+  /** Maximum payload length in bytes: {@value}. */
+  public static final int PAYLOAD_BYTES_MAX = 64;
 
   /** Creates a line with no payload, capabilities or traits. */
   public BeatLine(String id, long intervalMillis, long incarnation) {
@@ -43,17 +44,17 @@ public record BeatLine(
 
   /** True if the text is a valid payload or empty. */
   public static boolean isPayload(String text) {
-    return text.length() <= PAYLOAD_CHARACTERS_MAX
-        && text.chars().allMatch(c -> c > ' ' && c < 127);
+    return PrintableText.bytes(text) <= PAYLOAD_BYTES_MAX
+ && text.indexOf(' ') < 0 && PrintableText.isPrintable(text);
   }
 
   /** Makes a payload of any text: its end, with an underscore for each forbidden character. */
   public static String toPayload(String text) {
-    return shortened(text).replaceAll("[^!-~]", "_");
+    return PrintableText.masked(shortened(text), '_').replace(' ', '_');
   }
 
   private static String shortened(String text) {
-    return text.substring(Math.max(0, text.length() - PAYLOAD_CHARACTERS_MAX));
+    return PrintableText.endInBytes(text, PAYLOAD_BYTES_MAX);
   }
 
   /** Maximum number of words in a line: {@value}. */
@@ -63,7 +64,7 @@ public record BeatLine(
   public String encode() {
     StringBuilder line = new StringBuilder("HEARTBEAT");
     if (!id.isEmpty()) {
-      line.append(' ').append(id);
+      line.append(' ').append(LineIds.encode(id));
     }
     if (intervalMillis > 0) {
       line.append(" interval=").append(intervalMillis).append("ms");
@@ -109,7 +110,7 @@ public record BeatLine(
   /** The parsed arguments or an error message. */
   record Parsed(@Nullable BeatLine line, String error) {}
 
-  static final String BAD_ID = ClientIds.ASCII_WORD_RULE + ", and come first";
+  static final String BAD_ID = LineIds.RULE + ", come first, have 1 to 128 bytes of printable UTF-8, and not start with tcp:";
 
   private static final Pattern DURATION_PART =
       Pattern.compile("([0-9]{1,10})(?:\\.([0-9]{1,3}))?(ms|s|m|h|d)");
@@ -131,18 +132,22 @@ public record BeatLine(
     if (words.length > WORDS_MAX) {
       return bad("a line must have at most " + WORDS_MAX + " words");
     }
-    String id = "";
+    boolean isEncoded = words.length > 1 && words[0].equals(LineIds.MARK);
+    String id = isEncoded ? LineIds.decode(words[1]) : "";
+    if (id == null) {
+      return bad(BAD_ID);
+    }
     long intervalMillis = 0;
     long incarnation = 0;
     String payload = "";
     List<String> can = List.of();
     ClientTraits traits = ClientTraits.NONE;
     long silenceMillis = 0;
-    for (int i = 0; i < words.length; i++) {
+    for (int i = isEncoded ? 2 : 0; i < words.length; i++) {
       String word = words[i];
       int equals = word.indexOf('=');
       if (equals < 0) {
-        if (i > 0 || !ClientIds.isAsciiWord(word)) {
+        if (i > 0 || !ClientIds.isValid(word)) {
           return bad(BAD_ID);
         }
         id = word;
@@ -164,7 +169,7 @@ public record BeatLine(
       } else if (word.startsWith("payload=")) {
         payload = shortened(word.substring(equals + 1));
         if (payload.isEmpty() || !isPayload(payload)) {
-          return bad("payload must be printable ASCII, and not empty");
+          return bad("payload must be printable UTF-8, and not empty");
         }
       } else if (word.startsWith("can=")) {
         can = List.of(word.substring(equals + 1).split(",", -1));

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 public final class ChecksLine {
   private static final Pattern LINE =
       Pattern.compile(
-          "CHECKS count=([0-9]{1,18}) failed=([0-9a-f]{1,16}) period=(\\S+)(?: reason=([ -~]*))?");
+          "CHECKS count=([0-9]{1,18}) failed=([0-9a-f]{1,16}) period=(\\S+)(?: reason=(.*))?");
 
   private ChecksLine() {}
 

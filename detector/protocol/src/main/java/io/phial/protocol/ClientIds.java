@@ -1,5 +1,6 @@
 package io.phial.protocol;
 
+import io.phial.common.PrintableText;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -7,10 +8,6 @@ import org.jspecify.annotations.Nullable;
 public final class ClientIds {
   /** Longest id, in bytes of UTF-8: {@value}. */
   public static final int LENGTH_MAX = 128;
-
-  /** States the rule of {@link #isAsciiWord} for error messages. */
-  public static final String ASCII_WORD_RULE =
-      "id must be one word of 1 to 128 printable ASCII characters, not starting with tcp:";
 
   /** States the rule of {@link #spansTenants} for error messages. */
   public static final String ONE_TENANT_RULE = "must be * or stay within one tenant, such as shop/";
@@ -40,17 +37,6 @@ public final class ClientIds {
     return problem(id) == null;
   }
 
-  /** True for a valid id in ASCII without spaces. TCP lines and datagrams carry only these. */
-  public static boolean isAsciiWord(String id) {
-    // Every hello of a burst of registrations is checked, while the code is still cold.
-    for (int i = 0; i < id.length(); i++) {
-      if (id.charAt(i) <= ' ' || id.charAt(i) > '~') {
-        return false;
-      }
-    }
-    return !id.isEmpty() && id.length() <= LENGTH_MAX && !id.startsWith(ANONYMOUS_PREFIX);
-  }
-
   /** Returns why a client cannot choose this id, as "must ...", or null if it can. */
   public static @Nullable String problem(String id) {
     return id.startsWith(ANONYMOUS_PREFIX)
@@ -63,10 +49,10 @@ public final class ClientIds {
     int bytes = 0;
     for (int i = 0; i < id.length(); ) {
       int c = id.codePointAt(i);
-      if (!isPrintable(c)) {
+      if (!PrintableText.isPrintable(c)) {
         return String.format(Locale.ROOT, "must be printable UTF-8, found U+%04X", c);
       }
-      bytes += c < 0x80 ? 1 : c < 0x800 ? 2 : c < 0x10000 ? 3 : 4;
+      bytes += PrintableText.bytes(c);
       i += Character.charCount(c);
     }
     return bytes > 0 && bytes <= LENGTH_MAX
@@ -105,20 +91,7 @@ public final class ClientIds {
 
   /** Makes any text safe to quote in a message. Shortens it and replaces what is not printable. */
   public static String printable(String text) {
-    StringBuilder shown = new StringBuilder();
-    text.codePoints()
-        .limit(2 * LENGTH_MAX)
-        .forEach(c -> shown.appendCodePoint(isPrintable(c) ? c : '?'));
-    return shown.toString();
-  }
-
-  // Fixed ranges, because Unicode categories change with the JDK and all nodes must agree.
-  private static boolean isPrintable(int c) {
-    boolean breaksOrReversesLine = (c >= 0x2028 && c <= 0x202E) || (c >= 0x2066 && c <= 0x2069);
-    boolean noncharacter = (c >= 0xFDD0 && c <= 0xFDEF) || (c & 0xFFFE) == 0xFFFE;
-    // Decoders replace malformed bytes with U+FFFD, which would merge different ids.
-    boolean malformed = c == 0xFFFD || (c >= 0xD800 && c <= 0xDFFF);
-    return !(Character.isISOControl(c) || breaksOrReversesLine || noncharacter || malformed);
+    return PrintableText.masked(PrintableText.start(text, 2 * LENGTH_MAX), '?');
   }
 
   /** True if the interval is in range or is 0, which means the node learns it from the beats. */

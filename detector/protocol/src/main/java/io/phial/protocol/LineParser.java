@@ -2,6 +2,7 @@ package io.phial.protocol;
 
 import static io.phial.common.Bounds.check;
 
+import io.phial.common.PrintableText;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Locale;
@@ -23,14 +24,14 @@ import java.util.regex.Pattern;
  */
 public final class LineParser {
   /** Maximum line length, excluding the newline: {@value}. */
-  public static final int LINE_BYTES_MAX = 640;
+  public static final int LINE_BYTES_MAX = 1024;
 
   /** Maximum length of the reason after {@code GONE}: {@value}. */
   public static final int GONE_CHARACTERS_MAX = 100;
 
   private static final Pattern DOWN =
       Pattern.compile(
-          "DOWN (.+?) state=(starting|silent|failed|cancelled)(?: wait=(\\S+))? reason=([ -~]{1,100})");
+          "(?s)DOWN (.+?) state=(starting|silent|failed|cancelled)(?: wait=(\\S+))? reason=(.{1,100})");
 
   private static final byte[] BEAT = "HEARTBEAT".getBytes(StandardCharsets.US_ASCII);
 
@@ -42,6 +43,9 @@ public final class LineParser {
 
   private static final int LINE_BYTES_MIN = 16;
   private static final String PAYLOAD_KEY = " payload=";
+
+  /** Three bytes more than a payload has, because the cut may split a character. */
+  private static final int PAYLOAD_BYTES_KEPT = BeatLine.PAYLOAD_BYTES_MAX + 3;
 
   /** A payload that never ends must not keep its connection open. */
   private static final int DROPPED_BYTES_MAX = 65_536;
@@ -166,9 +170,9 @@ public final class LineParser {
   private boolean shortenPayload() {
     String text = new String(line, StandardCharsets.ISO_8859_1) + " ";
     int from = text.indexOf(PAYLOAD_KEY) + PAYLOAD_KEY.length();
-    int to = text.indexOf(' ', from) - BeatLine.PAYLOAD_CHARACTERS_MAX;
+    int to = text.indexOf(' ', from) - PAYLOAD_BYTES_KEPT;
     discarded += to - from;
-    boolean isLong = from > PAYLOAD_KEY.length() && to - from >= BeatLine.PAYLOAD_CHARACTERS_MAX;
+    boolean isLong = from > PAYLOAD_KEY.length() && to - from >= BeatLine.PAYLOAD_BYTES_MAX;
     if (!isLong || !text.startsWith("HEARTBEAT ") || discarded > DROPPED_BYTES_MAX) {
       return false;
     }
@@ -195,7 +199,7 @@ public final class LineParser {
       return;
     }
     int end = length > 0 && line[length - 1] == '\r' ? length - 1 : length;
-    String text = new String(line, 0, end, StandardCharsets.ISO_8859_1);
+    String text = new String(line, 0, end, StandardCharsets.UTF_8);
     boolean wasAcked = acked;
     startMessage();
     if (text.startsWith("HEARTBEAT ")) {
@@ -241,19 +245,15 @@ public final class LineParser {
       sink.onBeatLine(parsed.line(), wasAcked);
     } else {
       if (parsed.error().equals(BeatLine.BAD_ID)) {
-        byte[] words =
-            arguments.replaceAll("(^| )[^ =]*=[^ ]*", "").getBytes(StandardCharsets.ISO_8859_1);
-        sink.onInvalidId(new String(words, StandardCharsets.UTF_8), parsed.error());
+        sink.onInvalidId(arguments.replaceAll("(^| )[^ =]*=[^ ]*", ""), parsed.error());
       }
       fail(parsed.error(), false, sink);
     }
   }
 
-  /** Cuts any text down to a valid reason of a goodbye or failure, which is printable ASCII. */
+  /** Cuts any text down to a valid reason of a goodbye or failure. */
   public static String reason(String text) {
-    String words = text.strip();
-    words = words.substring(0, Math.min(words.length(), GONE_CHARACTERS_MAX));
-    return words.replaceAll("\\s", " ").replaceAll("[^ -~]", "?").strip();
+    return PrintableText.line(text, GONE_CHARACTERS_MAX);
   }
 
   private void down(String text, LineParserListener sink) {
@@ -263,6 +263,7 @@ public final class LineParser {
     if (line == null
         || line.id().isEmpty()
         || line.intervalMillis() == 0
+        || !PrintableText.isPrintable(parts.group(4))
         || waitMillis < 0
         || waitMillis > BeatCodec.SILENCE_MILLIS_MAX) {
       fail("expected DOWN id interval=TIME state=STATE [wait=TIME] reason=TEXT", false, sink);
@@ -283,20 +284,22 @@ public final class LineParser {
   }
 
   private void run(String[] words, LineParserListener sink) {
-    if (words.length != 3 || !ClientIds.isAsciiWord(words[1])) {
+    boolean isEncoded = words.length == 4 && words[1].equals(LineIds.MARK);
+    String id = isEncoded ? LineIds.decode(words[2]) : words.length == 3 ? words[1] : null;
+    if (id == null || !ClientIds.isValid(id)) {
       fail("expected RUN id PARAMETERS, as in RUN backup interval=24h&exit=0", false, sink);
     } else {
       ended = true;
-      sink.onRun(words[1], words[2]);
+      sink.onRun(id, words[words.length - 1]);
     }
   }
 
   private void endWithReason(
       String word, String text, LineParserListener sink, Consumer<String> end) {
     String how = text.substring(word.length()).strip();
-    if (how.length() > GONE_CHARACTERS_MAX || !how.chars().allMatch(c -> c >= ' ' && c < 127)) {
+    if (how.codePointCount(0, how.length()) > GONE_CHARACTERS_MAX || !PrintableText.isPrintable(how)) {
       fail(
-          word + " must be followed by at most " + GONE_CHARACTERS_MAX + " characters",
+          word + " must be followed by at most " + GONE_CHARACTERS_MAX + " printable characters in UTF-8",
           false,
           sink);
     } else {

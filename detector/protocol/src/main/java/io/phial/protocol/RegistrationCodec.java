@@ -72,7 +72,7 @@ final class RegistrationCodec {
     }
     String id =
         new String(data, 37, Math.min(data[36] & 0xff, length - 37), StandardCharsets.UTF_8);
-    return ClientIds.isAsciiWord(id) ? null : id;
+    return ClientIds.isValid(id) ? null : id;
   }
 
   private static @Nullable Hello hello(long nonce, byte[] data, int length) {
@@ -94,11 +94,11 @@ final class RegistrationCodec {
         return null;
       }
     }
-    String id = new String(data, 37, idLength, StandardCharsets.ISO_8859_1);
+    String id = new String(data, 37, idLength, StandardCharsets.UTF_8);
     long incarnation = ByteArrayNumbers.get(data, 24, 8);
     long intervalMillis = ByteArrayNumbers.get(data, 32, 4);
     boolean valid =
-        incarnation >= 0 && ClientIds.isInterval(intervalMillis) && ClientIds.isAsciiWord(id);
+        incarnation >= 0 && ClientIds.isInterval(intervalMillis) && ClientIds.isValid(id);
     return valid
         ? new Hello(
             nonce, ByteArrayNumbers.get(data, 16, 8), incarnation, (int) intervalMillis, id, traits)

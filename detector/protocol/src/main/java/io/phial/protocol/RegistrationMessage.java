@@ -54,7 +54,7 @@ public sealed interface RegistrationMessage {
 
     @Override
     public byte[] encode() {
-      byte[] name = id.getBytes(StandardCharsets.US_ASCII);
+      byte[] name = id.getBytes(StandardCharsets.UTF_8);
       int length = 37 + name.length + RegistrationCodec.traitsBytes(traits);
       byte[] data = RegistrationCodec.head(1, nonce, Math.max(length, HELLO_BYTES_MIN));
       ByteArrayNumbers.put(data, 16, cookie, 8);

@@ -1,5 +1,7 @@
 package io.phial.protocol;
 
+import java.nio.charset.StandardCharsets;
+import java.net.URLEncoder;
 import io.phial.protocol.RegistrationMessage.Hello;
 import io.phial.protocol.RegistrationMessage.Welcome;
 import java.util.HexFormat;
@@ -11,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 /** Encodes a hello as {@code POST /v1/sessions} and a welcome as its response. Thread-safe. */
 public final class SessionRequest {
   private static final HexFormat HEX = HexFormat.of();
-  private static final Pattern RESERVED = Pattern.compile("[^\\w.-]");
   private static final Pattern SESSION = field("session", "\"([0-9a-f]{8})\"");
   private static final Pattern KEY = field("key", "\"([0-9a-f]{32})\"");
   private static final Pattern TICKET = field("ticket", "\"([0-9a-f]{16})\"");
@@ -74,11 +75,8 @@ public final class SessionRequest {
         .withQuietMillisMax(Integer.parseInt(find(QUIET_MAX, json, anySilence)));
   }
 
-  // The id of a hello is ASCII.
-  private static String percentEncode(String id) {
-    return RESERVED
-        .matcher(id)
-        .replaceAll(found -> "%" + HEX.withUpperCase().toHexDigits((byte) found.group().charAt(0)));
+  private static String percentEncode(String value) {
+    return URLEncoder.encode(value, StandardCharsets.UTF_8);
   }
 
   private static Pattern field(String name, String value) {

@@ -2,6 +2,7 @@ package io.phial.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.common.PrintableText;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,6 +68,11 @@ class LineParserTest {
     @Override
     public void onDown(BeatLine client, FailedCheck check) {
       calls.add("down " + client.id() + " " + check.encode());
+    }
+
+    @Override
+    public void onRun(String id, String query) {
+      calls.add("run " + id + " " + query);
     }
 
     @Override
@@ -258,6 +264,15 @@ class LineParserTest {
             "HEARTBEAT a incarnation=9999999999999999999",
             "HEARTBEAT a =1",
             "HEARTBEAT \u00e4",
+            "HEARTBEAT =",
+            "HEARTBEAT = interval=1s",
+            "HEARTBEAT = a%",
+            "HEARTBEAT = a%0Ab",
+            "HEARTBEAT = a%E4",
+            "HEARTBEAT = tcp%3A1",
+            "HEARTBEAT = a b",
+            "RUN a b exit=0",
+            "RUN = a% exit=0",
             "HEARTBEAT a\tb",
             "HEARTBEAT" + " k=v".repeat(17),
             "PING PONG")) {
@@ -286,27 +301,27 @@ class LineParserTest {
     }
 
     assertThat(recorder.calls).containsExactly("oversized", "oversized", "oversized");
-    assertThat(chunks).isEqualTo(20);
+    assertThat(chunks).isEqualTo(31);
     assertThat(parser.accept(noise, 0, noise.length, recorder)).isFalse();
   }
 
   @Test
   void shouldKeepTheEndOfAPayloadThatOverfillsTheLine() {
-    for (int length = 400; length <= 65_536; length += length < 1_000 ? 1 : 4_999) {
+    for (int length = 400; length <= 65_536; length += length < 1_400 ? 1 : 4_999) {
       Recorder recorder = new Recorder();
       String line = "HEARTBEAT a payload=" + "x".repeat(length) + "end";
       feed(recorder, line + "\r\n", line + " can=ping\n");
       String kept = "HEARTBEAT a payload=" + "x".repeat(61) + "end";
       assertThat(recorder.calls).containsExactly(kept, kept + " can=ping");
     }
-    assertThat(answers("HEARTBEAT a payload=" + "x".repeat(67_000) + "\n"))
+    assertThat(answers("HEARTBEAT a payload=" + "x".repeat(68_000) + "\n"))
         .startsWith("ERR a line");
   }
 
   @Test
   void shouldRecoverAfterAnOversizedLine() {
-    assertThat(answers("x".repeat(700) + "\nHEARTBEAT\n"))
-        .isEqualTo("ERR a line must be at most 640 bytes\nACK\n");
+    assertThat(answers("x".repeat(1_100) + "\nHEARTBEAT\n"))
+        .isEqualTo("ERR a line must be at most 1024 bytes\nACK\n");
   }
 
   @Test
@@ -341,6 +356,63 @@ class LineParserTest {
       }
     }
     assertThat(calls).isEqualTo(expected);
+  }
+
+  @Test
+  void shouldTakeAnIdOfOneWordLiterally() {
+    assertThat(BeatLine.parse("a%20b").line().id()).isEqualTo("a%20b");
+    assertThat(BeatLine.parse("id=a").line().id()).isEmpty();
+    assertThat(calls("RUN =a%20b exit=0\n", 1)).containsExactly("run =a%20b exit=0");
+    assertThat(calls("RUN = exit=0\n", 1)).containsExactly("run = exit=0");
+  }
+
+  @Property(tries = 500, seed = "43")
+  void shouldCarryAnyIdAndReason(
+      @ForAll("texts") String name, @ForAll("texts") String text, @ForAll long seed) {
+    String id = PrintableText.startInBytes(PrintableText.masked(name, '='), ClientIds.LENGTH_MAX);
+    String reason = LineParser.reason("x" + text);
+    var line =
+        new BeatLine(id, 1_000, 7, BeatLine.toPayload(text), true, true, true, ClientTraits.NONE, 0);
+    var check = new FailedCheck(FailedCheck.State.FAILED, 0, reason);
+    String results = ChecksLine.encode(new CheckResults(1, 1, 1_000, reason));
+
+    assertThat(BeatLine.parse(line.encode().substring(10)).line()).isEqualTo(line);
+    assertThat(calls(line.encode() + "\n" + results + "\nGONE " + reason + "\n", seed))
+        .endsWith(line.encode(), results, "gone " + reason);
+    assertThat(calls("DOWN " + LineIds.encode(id) + " interval=1s " + check.encode() + "\n", seed))
+        .containsExactly("down " + id + " " + check.encode());
+    assertThat(calls("RUN " + LineIds.encodeForRun(id) + " exit=0\n", seed))
+        .containsExactly("run " + id + " exit=0");
+    var hello = new RegistrationMessage.Hello(1, 0, 1, 1_000, id);
+    assertThat(RegistrationMessage.decode(hello.encode(), hello.encode().length)).isEqualTo(hello);
+    assertThat(BeatCodec.reason(BeatCodec.failure(SessionKey.read(new byte[16], 0), 1, 1, reason)))
+        .isEqualTo(PrintableText.startInBytes(reason, 100).strip());
+  }
+
+  @Test
+  void shouldCutALongPayloadBetweenCharacters() {
+    for (int length = 900; length < 1_100; length++) {
+      String payload = "x".repeat(length) + "😀".repeat(20) + "é";
+      assertThat(calls("HEARTBEAT a payload=" + payload + " can=ping\n", length))
+          .endsWith("HEARTBEAT a payload=" + "😀".repeat(15) + "é can=ping");
+    }
+  }
+
+  @Provide
+  Arbitrary<String> texts() {
+    return Arbitraries.oneOf(
+            Arbitraries.of(" ", "=", "%", "%20", "+", "&", " state=failed reason=", "é", "😀"),
+            Arbitraries.integers().between(0, Character.MAX_CODE_POINT).map(Character::toString))
+        .list()
+        .ofMinSize(1)
+        .ofMaxSize(130)
+        .map(parts -> String.join("", parts));
+  }
+
+  private static List<String> calls(String lines, long seed) {
+    Recorder recorder = new Recorder();
+    feedRandomly(8, recorder, lines.getBytes(StandardCharsets.UTF_8), seed);
+    return recorder.calls;
   }
 
   @Provide
@@ -381,7 +453,8 @@ class LineParserTest {
     return Arbitraries.oneOf(
             message(),
             Arbitraries.strings().withCharRange('\0', '\u00ff').ofMaxLength(40),
-            Arbitraries.of("BYE\n", "x".repeat(700), "HEARTBEAT =\n", "HEART", "\r"))
+            Arbitraries.of("BYE\n", "x".repeat(1_100), "HEARTBEAT =\n", "HEART", "\r"),
+ Arbitraries.of("HEARTBEAT = ", "RUN = ", "DOWN = ", "GONE ", "%", "%F0", "%20", " "))
         .list()
         .ofMaxSize(60);
   }

@@ -73,7 +73,7 @@ class RegistrationMessageTest {
   @Test
   void shouldRefuseHellosThatBreakTheRules() {
     assertThat(roundTrip(new RegistrationMessage.Hello(1, 0, 1, 1_000, "tcp:1.2.3.4:5"))).isNull();
-    assertThat(roundTrip(new RegistrationMessage.Hello(1, 0, 1, 1_000, "a b"))).isNull();
+    assertThat(roundTrip(new RegistrationMessage.Hello(1, 0, 1, 1_000, "a\nb"))).isNull();
     assertThat(roundTrip(new RegistrationMessage.Hello(1, 0, 1, 1_000, ""))).isNull();
     assertThat(roundTrip(new RegistrationMessage.Hello(1, 0, -1, 1_000, "a"))).isNull();
     assertThat(roundTrip(new RegistrationMessage.Hello(1, 0, 1, 9, "a"))).isNull();

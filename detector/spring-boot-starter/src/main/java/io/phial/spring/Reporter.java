@@ -1,5 +1,6 @@
 package io.phial.spring;
 
+import io.phial.common.PrintableText;
 import io.phial.client.ConnectionStatusListener;
 import io.phial.client.Phial;
 import io.phial.client.access.DaemonThreads;
@@ -190,7 +191,7 @@ final class Reporter {
   private String defaultId() {
     String name = environment.getProperty("spring.application.name", "application");
     String instance = fixedPort() > 0 ? "-" + fixedPort() : "-pid" + ProcessHandle.current().pid();
-    return (name + "/" + hostName() + instance).replaceAll("[^!-~]", "_");
+    return PrintableText.masked(name + "/" + hostName() + instance, '_').replace(' ', '_');
   }
 
   private int fixedPort() {

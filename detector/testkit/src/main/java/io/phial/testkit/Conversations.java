@@ -19,6 +19,7 @@ final class Conversations {
             "HEARTBEAT\n",
             "HEARTBEAT",
             "HEARTBEAT fuzz-tcp payload=x profile=im mode=background nat=240s\n",
+            "HEARTBEAT = fuzz%20%C3%A9 payload=\u00c3\u00a9\n",
             "HEARTBEAT quiet=1s\r\n",
             "..",
             "PING\nPONG\n",

@@ -1,5 +1,6 @@
 package io.phial.client.access;
 
+import io.phial.common.PrintableText;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import java.io.IOException;
@@ -70,7 +71,7 @@ public final class AccessErrorText {
   }
 
   private static String printable(String text) {
-    return text.replaceAll("[\\p{C}\\p{Zl}\\p{Zp}]", "?");
+    return PrintableText.masked(text, '?');
   }
 
   /** True if the problem is a missing or refused token, or a missing right. */

@@ -1,5 +1,6 @@
 package io.phial.core.alert;
 
+import io.phial.common.PrintableText;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.common.Nanos;
@@ -353,7 +354,7 @@ public final class FailureScan {
     }
     return Explanation.of(
         client.spec(),
-        cut(reason(row, client, nowNanos), LastVerdict.REASON_CHARS_MAX),
+        PrintableText.startInChars(reason(row, client, nowNanos), LastVerdict.REASON_CHARS_MAX),
         health.payload(id),
         overdueNanos / Nanos.MILLI);
   }
@@ -369,10 +370,6 @@ public final class FailureScan {
     return state.isCrashLoop() && client.verdict() != Verdict.DEAD
         ? health.describeCrashLoop(id)
         : health.reason(client, state);
-  }
-
-  private static String cut(String text, int charsMax) {
-    return text.substring(0, Math.min(text.length(), charsMax));
   }
 
   /** Returns the last pass, without the clients that have since recovered or are now watched. */
@@ -413,7 +410,7 @@ public final class FailureScan {
           int row = shard.rowOf(one.id());
           String reason = reason(row, shard.snapshot(row, nowNanos), nowNanos);
           explained.add(
-              new Failure(one.id(), cut(reason, MEMBER_REASON_CHARS_MAX), one.atEpochMillis()));
+              new Failure(one.id(), PrintableText.startInChars(reason, MEMBER_REASON_CHARS_MAX), one.atEpochMillis()));
         }
       }
       int count = found.count() - found.latest().size() + explained.size();

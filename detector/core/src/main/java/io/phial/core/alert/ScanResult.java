@@ -1,5 +1,6 @@
 package io.phial.core.alert;
 
+import io.phial.common.PrintableText;
 import io.phial.Verdict;
 import io.phial.core.PayloadText;
 import io.phial.core.blind.ProlongedBlindness;
@@ -48,6 +49,9 @@ public record ScanResult(
    */
   public record Explanation(
       String reason, String details, String zone, String machine, long overdueMillis) {
+    /** A log grows when it is decoded: each malformed byte becomes three. */
+    private static final int DETAILS_BYTES_MAX = 1_368;
+
     /** Explains a failure that was found as it began. */
     public Explanation(String reason, String details, String zone, String machine) {
       this(reason, details, zone, machine, 0);
@@ -55,7 +59,8 @@ public record ScanResult(
 
     static Explanation of(ClientSpec client, String reason, byte[] payload, long overdueMillis) {
       // In JSON, a control character takes six bytes, and the result must fit into one message.
-      String details = PayloadText.readable(payload).replaceAll("[\\p{Cntrl}&&[^\\t\\n\\r]]", " ");
+      String text = PayloadText.withoutColours(PayloadText.of(client, payload));
+      String details = PrintableText.endInBytes(text.replaceAll("[\\p{Cntrl}&&[^\\t\\n\\r]]", " "), DETAILS_BYTES_MAX);
       return new Explanation(reason, details, client.zone(), client.machine(), overdueMillis);
     }
 

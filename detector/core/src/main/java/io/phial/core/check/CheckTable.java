@@ -2,6 +2,7 @@ package io.phial.core.check;
 
 import static io.phial.common.Nanos.MILLI;
 
+import io.phial.common.PrintableText;
 import io.phial.common.UsageCounts;
 import io.phial.core.clock.ShardClock;
 import io.phial.core.record.ClientRecord;
@@ -219,7 +220,7 @@ public final class CheckTable {
 
   private String cut(int row, String cause) {
     int charsMax = isLean(clients.id(row)) ? LEAN_CAUSE_CHARS : SavedChecks.CAUSE_CHARS_MAX;
-    return cause.substring(0, Math.min(cause.length(), charsMax));
+    return PrintableText.startInChars(cause, charsMax);
   }
 
   private boolean isLean(String id) {

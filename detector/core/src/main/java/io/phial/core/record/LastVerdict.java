@@ -1,5 +1,6 @@
 package io.phial.core.record;
 
+import io.phial.common.PrintableText;
 import io.phial.Verdict;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +20,7 @@ public record LastVerdict(
 
   /** Truncates the reason. */
   public LastVerdict {
-    reason = reason.substring(0, Math.min(reason.length(), REASON_CHARS_MAX));
+    reason = PrintableText.startInChars(reason, REASON_CHARS_MAX);
   }
 
   /** Creates a verdict about a client whose past is unknown. */

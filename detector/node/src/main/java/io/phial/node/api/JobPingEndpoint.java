@@ -1,5 +1,6 @@
 package io.phial.node.api;
 
+import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.common.Xxh64;
 import io.phial.core.report.Report;
 import io.phial.core.report.Report.Run.Step;
@@ -155,7 +156,7 @@ record JobPingEndpoint(
         .results()
         .map(status -> status.group(1))
         .filter(status -> !SUCCESS.matcher(status).matches())
-        .map(status -> LineParser.reason("status=" + status))
+        .map(status -> LineParser.reason("status=" + BeatUrlParameters.freeText(status)))
         .findFirst()
         .orElse("");
   }

@@ -66,9 +66,6 @@ final class UdpSessionEndpoint {
 
   private static Hello hello(Map<String, String> parameters) throws InvalidParameterException {
     String id = BeatUrlParameters.id(parameters.getOrDefault("id", ""));
-    if (!ClientIds.isAsciiWord(id)) {
-      throw new InvalidParameterException(ClientIds.ASCII_WORD_RULE);
-    }
     ClientSpec spec = BeatUrlParameters.spec(id, Transport.UDP, parameters);
     long millis = spec.intervalNanos() / 1_000_000;
     if (!ClientIds.isInterval(millis)) {

@@ -63,7 +63,7 @@ final class Explanation {
     if (client.has("payload")) {
       paragraphs.put(
           "payload",
-          "Received " + client.duration("payloadAgeMs") + " ago: " + client.text("payload"));
+          "Received " + client.duration("payloadAgeMs") + " ago: " + client.text("payload").replace("\t", "    "));
     }
     if (client.is("partial")) {
       warn(paragraphs, "a node that is out of reach may know better");

@@ -1,5 +1,7 @@
 package io.phial.node.ingress;
 
+import java.nio.charset.StandardCharsets;
+import java.net.URLDecoder;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.phial.Transport;
 import io.phial.core.report.Caller;
@@ -115,6 +117,12 @@ public final class BeatUrlParameters {
   public static String segment(String name, String encoded) throws InvalidParameterException {
     return decoded(
         name, encoded, text -> QueryStringDecoder.decodeComponent(text.replace("+", "%2B")));
+  }
+
+  /** Decodes a query's value that must not be refused. It may be raw UTF-8, or have a bare %. */
+  public static String freeText(String value) {
+    String text = new String(value.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+    return URLDecoder.decode(text.replaceAll("%(?!\\p{XDigit}{2})", "%25"), StandardCharsets.UTF_8);
   }
 
   /** Returns the decoded id if a client may choose it. */

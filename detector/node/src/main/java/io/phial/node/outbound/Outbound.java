@@ -1,5 +1,6 @@
 package io.phial.node.outbound;
 
+import io.phial.common.PrintableText;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.util.NetUtil;
 import io.phial.common.SavedText;
@@ -206,8 +207,7 @@ public final class Outbound implements Shareable {
             .replaceFirst("^null$|^connect\\(\\.\\.\\) failed.*?: ", "");
     return text.isEmpty()
         ? "no route to the host"
-        : text.substring(0, Math.min(text.length(), CAUSE_CHARACTERS_MAX))
-            .replaceAll("[^ -~]", "?");
+        : PrintableText.line(text, CAUSE_CHARACTERS_MAX);
   }
 
   /** Returns whether the other side took too long to accept or to answer. */

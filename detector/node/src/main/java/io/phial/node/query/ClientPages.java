@@ -299,7 +299,7 @@ final class ClientPages implements GroupScan.Source {
     return judged.with(
         protocol,
         profileOf(client.spec()),
-        hasPayload ? PayloadText.of(Objects.requireNonNull(latest).bytes()) : null,
+        hasPayload ? PayloadText.of(client.spec(), Objects.requireNonNull(latest).bytes()) : null,
         hasPayload
             ? Math.max(0, (nowNanos - Objects.requireNonNull(latest).atNanos()) / 1_000_000)
             : null,

@@ -889,7 +889,7 @@ public final class JobStore {
       details.put("reason", run.reason());
     }
     if (run.log().length > 0) {
-      details.put("log", PayloadText.readable(run.log()));
+      details.put("log", PayloadText.log(run.log()));
     }
     String state = run.step() == Step.SUCCESS ? "succeeded" : "failed";
     return replicatedStore.append(new Row.Text(RUN, id, state, details.encode(), run.caller()));

@@ -768,7 +768,7 @@ paths:
       parameters:
         - name: failure
           in: query
-          description: Makes the client DEAD with this reason, cut to 100 ASCII characters.
+          description: Makes the client DEAD with this reason, cut to 100 characters.
           schema: {type: string, examples: [disk-full]}
         - name: check
           in: query
@@ -818,7 +818,7 @@ paths:
           schema: {type: string, pattern: *duration, examples: [1s], x-must-be: 1ms to 24h (such as 500ms or 2h30m)}
         - name: reason
           in: query
-          description: Why the latest failed check failed, cut to 100 ASCII characters.
+          description: Why the latest failed check failed, cut to 100 characters.
           schema: {type: string, examples: [timeout]}
       responses:
         '200':
@@ -866,7 +866,7 @@ paths:
       summary: Register a datagram client and get its key
       description: Counts as a heartbeat. Under access control, use TLS unless you call from loopback.
       parameters: [
-        {name: id, in: query, required: true, description: 'The id, in ASCII without spaces.',
+        {name: id, in: query, required: true, description: 'The id of the client.',
          schema: {type: string, examples: [shop/sensor-1]}},
         {name: interval, in: query, description: At most 24h., schema: *jobTime},
         *grace, *incarnation, *profile, *mode, *nat, *zone, *machine, *address]

@@ -127,7 +127,8 @@ Client:
     payload:
       type: string
       description: >-
-        The latest payload, as text or as Base64 after `base64:`. It survives a failover or
+        The latest payload, as text or as Base64 after `base64:`. A job's log is always text,
+        without colour codes. It survives a failover or
         restart only if it is the log of an expected job that is DEAD. Lists omit a job's log of
         over 256 characters.
     duplicateAddresses:
@@ -235,7 +236,7 @@ HistoryEntry:
     partial: {type: boolean, description: True if a node out of reach may have known better.}
     durationMs: {type: integer, format: int64, description: 'How long the run took, if it reported its start.'}
     exitCode: {type: integer, description: The exit code of the run.}
-    log: {type: string, description: What the run sent. Binary data is Base64 with the prefix `base64:`.}
+    log: {type: string, description: What the run sent. It is text without colour codes. U+FFFD replaces bytes that are not UTF-8.}
     caller: {type: string, description: The address that reported the run.}
     author: {type: string, description: The operator who made the change or the mute.}
     since: {$ref: '#/Time', description: 'When the outage, the failed checks, the incident, the process, the monitoring gap or the loss began.'}

@@ -106,9 +106,9 @@ class ClientPagesTest {
   void shouldShowPayloadsAsTextOrBase64() {
     assertThat(PayloadText.of("{\"a\":1}".getBytes(StandardCharsets.UTF_8))).isEqualTo("{\"a\":1}");
     assertThat(PayloadText.of(new byte[] {(byte) 0xff, 0})).isEqualTo("base64:/wA=");
-    assertThat(PayloadText.readable(new byte[] {(byte) 0xff, 0})).isEqualTo("base64:/wA=");
+    assertThat(PayloadText.log(new byte[] {(byte) 0xff, (byte) 0xfc})).isEqualTo("\uFFFD\uFFFD");
     byte[] log = "\033[1;31mcafé is full\033[0m".getBytes(StandardCharsets.ISO_8859_1);
-    assertThat(PayloadText.readable(log)).isEqualTo("caf\uFFFD is full");
+    assertThat(PayloadText.log(log)).isEqualTo("caf\uFFFD is full");
   }
 
   @Test

@@ -224,7 +224,7 @@ final class TcpConnection extends ClientConnection
     int quietMillis = line.silenceMillis();
     String tooLong = ingress.profiles().quietProblem(declared.profile(), quietMillis);
     if (!line.payload().isEmpty()) {
-      report(from -> new Report.Payload(from, line.payload().getBytes(StandardCharsets.US_ASCII)));
+      report(from -> new Report.Payload(from, line.payload().getBytes(StandardCharsets.UTF_8)));
     }
     if (quietMillis > 0 && tooLong == null) {
       startSilence(quietMillis);

@@ -100,7 +100,7 @@ final class UdpRegistrations {
       String id = RegistrationMessage.invalidId(data, length);
       if (id != null) {
         counters.logRefused(
-            id, NetUtil.toSocketAddressString(from.sender()), ClientIds.ASCII_WORD_RULE);
+            id, NetUtil.toSocketAddressString(from.sender()), "id " + ClientIds.problem(id));
       }
       return;
     }

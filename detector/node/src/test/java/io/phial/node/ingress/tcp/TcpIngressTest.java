@@ -311,7 +311,7 @@ class TcpIngressTest {
   void shouldCountOversizedLines() throws Exception {
     Client client = client();
     client.send("x".repeat(700));
-    assertThat(client.line()).isEqualTo("ERR a line must be at most 640 bytes");
+    assertThat(client.line()).isEqualTo("ERR a line must be at most 1024 bytes");
     client.send("\nHEARTBEAT\n");
     assertThat(client.line()).isEqualTo("ACK");
     assertThat(count("oversized")).isEqualTo(1);
