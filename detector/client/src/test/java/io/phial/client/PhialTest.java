@@ -63,9 +63,9 @@ class PhialTest {
   @Test
   void shouldRefuseOptionsOutOfBounds() {
     assertThatThrownBy(() -> Phial.builder().nodes(NODES).connect())
-        .hasMessageStartingWith("id must be 1 to 128 printable");
-    assertThatThrownBy(() -> Phial.builder().id("a b").nodes(NODES).connect())
-        .hasMessageEndingWith("was 'a b'");
+        .hasMessageStartingWith("id must be 1 to 128 bytes");
+    assertThatThrownBy(() -> Phial.builder().id("a\nb").nodes(NODES).connect())
+        .hasMessageEndingWith("found U+000A");
     assertThatThrownBy(() -> Phial.builder().id("a").connect())
         .hasMessage("nodes must be 1 to 64, was 0");
     assertThatThrownBy(
@@ -76,9 +76,6 @@ class PhialTest {
         .hasMessageStartingWith("interval must be 10ms to 7d");
     assertThatThrownBy(() -> Phial.builder().id("a").nodes(NODES).incarnation(-1).connect())
         .hasMessageStartingWith("incarnation must be 0");
-    assertThatThrownBy(
-            () -> Phial.builder().id("a=b").nodes(NODES).transport(Transport.TCP).connect())
-        .hasMessageStartingWith("id must not contain = over TCP");
   }
 
   @ParameterizedTest

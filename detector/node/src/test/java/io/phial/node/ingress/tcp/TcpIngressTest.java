@@ -310,7 +310,7 @@ class TcpIngressTest {
   @Test
   void shouldCountOversizedLines() throws Exception {
     Client client = client();
-    client.send("x".repeat(700));
+    client.send("x".repeat(1_100));
     assertThat(client.line()).isEqualTo("ERR a line must be at most 1024 bytes");
     client.send("\nHEARTBEAT\n");
     assertThat(client.line()).isEqualTo("ACK");
