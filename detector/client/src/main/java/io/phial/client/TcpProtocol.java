@@ -141,13 +141,13 @@ final class TcpProtocol extends ClientProtocol {
       waiting.add(nowNanos);
       String how = durableReports.how();
       if (durableReports.isRun()) {
-        out.write(fallback.apply(declaration.run(how)));
+        write(declaration.run(how));
       } else if (durableReports.is(Kind.FAILED_CHECK)) {
-        out.write(fallback.apply(declaration.down(how)));
+        write(declaration.down(how));
       } else if (durableReports.isFailedCheck()) {
-        out.write(fallback.apply(declaration.down(new FailedCheck(FailedCheck.State.FAILED, 0, how).encode())));
+        write(declaration.down(new FailedCheck(FailedCheck.State.FAILED, 0, how).encode()));
       } else {
-        out.write(fallback.apply(TcpLineEncoder.ended(durableReports.is(Kind.GOODBYE) ? "BYE" : "GONE", how)));
+        write(TcpLineEncoder.ended(durableReports.is(Kind.GOODBYE) ? "BYE" : "GONE", how));
       }
     }
     return isEnding();
@@ -275,7 +275,7 @@ final class TcpProtocol extends ClientProtocol {
     silenceNanos = nowNanos - writtenNanos;
     writtenNanos = nowNanos;
     waiting.add(nowNanos);
-    out.write(fallback.apply(bytes));
+    write(bytes);
     results.onBeat();
     sendResultsIfDue(nowNanos);
   }
@@ -289,7 +289,7 @@ final class TcpProtocol extends ClientProtocol {
 
   private void sendResults(long nowNanos) {
     writtenNanos = nowNanos;
-    out.write(fallback.apply(TcpLineEncoder.of(ChecksLine.encode(takeResults()))));
+    write(TcpLineEncoder.of(ChecksLine.encode(takeResults())));
   }
 
   void onBytes(byte[] data, int length, long nowNanos) {
@@ -413,6 +413,10 @@ final class TcpProtocol extends ClientProtocol {
     attempts++;
     tracker.unreachable(tracker.node(), attempts, closeReason.isEmpty() ? why : closeReason);
     moveOn(nowNanos);
+  }
+
+  private void write(byte[] lines) {
+    out.write(fallback.apply(lines));
   }
 
   private void fail(String why, long nowNanos) {

@@ -75,19 +75,19 @@ final class TcpRegistrationLines {
   byte[] down(String check) {
     String client = declaration("", 0).replaceFirst("HEARTBEAT", "DOWN");
     String interval = pace.isLeft() ? " interval=" + pace.intervalNanos() / MILLI + "ms " : " ";
-    return TcpLineEncoder.of(fitting(client + interval + check));
+    return TcpLineEncoder.of(fitting(client + interval + check, LineIds.encode(options.id())));
   }
 
   /** The only line of a connection that reports a step of a run. A long reason loses its end. */
   byte[] run(String query) {
     String id = LineIds.encodeForRun(options.id());
-    String line = fitting("RUN " + id + " incarnation=" + options.incarnation() + "&" + query);
+    String line = fitting("RUN " + id + " incarnation=" + options.incarnation() + "&" + query, id);
     return TcpLineEncoder.of(CUT_CHARACTER.matcher(line).replaceFirst(""));
   }
 
-  private String fitting(String line) {
-    int escapes = LineIds.encode(options.id()).length() - options.id().length();
-    return PrintableText.startInBytes(line, LINE_BYTES_MAX + (line.startsWith("= ", line.indexOf(' ') + 1) ? escapes : 0));
+  private String fitting(String line, String encodedId) {
+    int escapeBytes = encodedId.length() - options.id().length();
+    return PrintableText.startInBytes(line, LINE_BYTES_MAX + escapeBytes);
   }
 
   /** Builds a subsequent line, including any pending declaration. */
