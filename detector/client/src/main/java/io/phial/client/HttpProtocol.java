@@ -195,8 +195,7 @@ final class HttpProtocol extends ClientProtocol {
                   + failure(how.isEmpty() ? "failed" : how);
           case FAILED_CHECK -> service() + failedCheck(how);
           // A failure needs DELETE, and only an exit code makes that the end of a run.
-          case RUN_START, RUN_END ->
-              "&" + how + (isFailedRun ? "&exit=0" : "");
+          case RUN_START, RUN_END -> "&" + how + (isFailedRun ? "&exit=0" : "");
         };
     boolean isPut =
         (durableReports.isRun() && !isFailedRun)

@@ -1,10 +1,10 @@
 package io.phial.client;
 
-import java.nio.charset.StandardCharsets;
-import java.net.URLEncoder;
 import io.phial.client.DurableReport.Kind;
 import io.phial.common.Bounds;
 import io.phial.protocol.LineParser;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -79,6 +79,10 @@ public final class JobRun {
   /** Encodes a parameter of a query. */
   static String parameter(String name, String value) {
     // A query may contain slashes and commas, and schedules are full of them.
-    return name + "=" + URLEncoder.encode(value.replace('\t', ' '), StandardCharsets.UTF_8).replace("%2F", "/").replace("%2C", ",");
+    return name
+        + "="
+        + URLEncoder.encode(value.replace('\t', ' '), StandardCharsets.UTF_8)
+            .replace("%2F", "/")
+            .replace("%2C", ",");
   }
 }

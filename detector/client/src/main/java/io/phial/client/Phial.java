@@ -592,8 +592,8 @@ public final class Phial implements AutoCloseable {
     /**
      * Sends a text with the beats, such as the program's address or version.
      *
-     * @param value empty sends none. The last 64 bytes are sent, with {@code _} for spaces and
-     *     for all that is not printable.
+     * @param value empty sends none. The last 64 bytes are sent, with {@code _} for spaces and for
+     *     all that is not printable.
      */
     public Builder payload(String value) {
       payload = BeatLine.toPayload(value);

@@ -4,16 +4,16 @@ import static io.phial.client.ProtocolOptions.ACK_TIMEOUT_NANOS_MAX;
 import static io.phial.common.Nanos.DAY;
 import static io.phial.common.Nanos.MILLI;
 
-import java.nio.charset.StandardCharsets;
-import java.io.ByteArrayOutputStream;
-import io.phial.common.PrintableText;
 import io.phial.Endpoint;
 import io.phial.client.DurableReport.Kind;
 import io.phial.client.access.AccessErrorText;
+import io.phial.common.PrintableText;
 import io.phial.protocol.ChecksLine;
 import io.phial.protocol.FailedCheck;
 import io.phial.protocol.IntervalLine;
 import io.phial.protocol.RegistrationMessage.Refused;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 

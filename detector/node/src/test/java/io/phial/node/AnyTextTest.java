@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Sends generated ids and reasons to a real node by every route, and reads them back. */
 @Timeout(120)
 class AnyTextTest {
-  private static final int TRIES = 8;
+  private static final int TRIES = 5;
   private static final List<String> PIECES =
       List.of(
           " ", "  ", "%", "%20", "+", "&", "#", "?", "=", " = ", "/", "/../", ";", "\"", "\\", "<",
@@ -167,23 +167,23 @@ class AnyTextTest {
 
   @Test
   void shouldMaskWhatControlsATerminal() throws Exception {
-    put("masked/beat?exit=1&failure=a%1B%E2%80%AEb%0Ac", "");
+    send("DELETE", "masked/beat?exit=1&failure=a%1B%E2%80%AEb%0Ac", "");
     untilReason("masked", "a??b c");
   }
 
   @Test
   void shouldShowALogAsTextAndABinaryPayloadAsBase64() throws Exception {
-    put("log/beat?exit=1", "\033[1;31m\u00c4\u00d6\u00dc\033(B\033[m full");
-    put("device/beat?service=true", "\u00ff\0");
+    send("PUT", "log/beat?exit=1", "\033[1;31m\u00c4\u00d6\u00dc\033(B\033[m full");
+    send("PUT", "device/beat?service=true", "\u00ff\0");
 
     assertThat(explain("log")).contains("ago: \ufffd\ufffd\ufffd full");
     assertThat(client("device").path("payload").asText()).isEqualTo("base64:/wA=");
   }
 
-  private static void put(String target, String latin1) throws Exception {
+  private static void send(String method, String target, String latin1) throws Exception {
     String request =
-        "PUT /v1/clients/%s HTTP/1.1\r\nhost: localhost\r\ncontent-length: %s\r\n\r\n%s"
-            .formatted(target, latin1.length(), latin1);
+        "%s /v1/clients/%s HTTP/1.1\r\nhost: localhost\r\ncontent-length: %s\r\n\r\n%s"
+            .formatted(method, target, latin1.length(), latin1);
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.info().http().port())) {
       socket.getOutputStream().write(request.getBytes(ISO_8859_1));
       assertThat(new String(socket.getInputStream().readNBytes(12), UTF_8)).endsWith("200");

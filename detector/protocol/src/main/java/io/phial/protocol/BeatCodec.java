@@ -3,8 +3,8 @@ package io.phial.protocol;
 import static io.phial.common.Bounds.check;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.phial.common.PrintableText;
 import io.phial.common.ByteArrayNumbers;
+import io.phial.common.PrintableText;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -244,7 +244,8 @@ public final class BeatCodec {
 
   private static byte[] endingWith(String reason, byte[] data) {
     int from = data.length - REASON_BYTES;
-    byte[] text = PrintableText.startInBytes(LineParser.reason(reason), REASON_BYTES).getBytes(UTF_8);
+    byte[] text =
+        PrintableText.startInBytes(LineParser.reason(reason), REASON_BYTES).getBytes(UTF_8);
     Arrays.fill(data, from, data.length, (byte) ' ');
     System.arraycopy(text, 0, data, from, text.length);
     return data;
@@ -252,8 +253,7 @@ public final class BeatCodec {
 
   /** Returns the printable reason of a failure. */
   public static String reason(byte[] failure) {
-    return LineParser.reason(
-        new String(failure, GOODBYE_BYTES, REASON_BYTES, UTF_8));
+    return LineParser.reason(new String(failure, GOODBYE_BYTES, REASON_BYTES, UTF_8));
   }
 
   /**

@@ -45,7 +45,8 @@ public record BeatLine(
   /** True if the text is a valid payload or empty. */
   public static boolean isPayload(String text) {
     return PrintableText.bytes(text) <= PAYLOAD_BYTES_MAX
- && text.indexOf(' ') < 0 && PrintableText.isPrintable(text);
+        && text.indexOf(' ') < 0
+        && PrintableText.isPrintable(text);
   }
 
   /** Makes a payload of any text: its end, with an underscore for each forbidden character. */
@@ -110,7 +111,9 @@ public record BeatLine(
   /** The parsed arguments or an error message. */
   record Parsed(@Nullable BeatLine line, String error) {}
 
-  static final String BAD_ID = LineIds.RULE + ", come first, have 1 to 128 bytes of printable UTF-8, and not start with tcp:";
+  static final String BAD_ID =
+      LineIds.RULE
+          + ", come first, have 1 to 128 bytes of printable UTF-8, and not start with tcp:";
 
   private static final Pattern DURATION_PART =
       Pattern.compile("([0-9]{1,10})(?:\\.([0-9]{1,3}))?(ms|s|m|h|d)");

@@ -297,9 +297,13 @@ public final class LineParser {
   private void endWithReason(
       String word, String text, LineParserListener sink, Consumer<String> end) {
     String how = text.substring(word.length()).strip();
-    if (how.codePointCount(0, how.length()) > GONE_CHARACTERS_MAX || !PrintableText.isPrintable(how)) {
+    if (how.codePointCount(0, how.length()) > GONE_CHARACTERS_MAX
+        || !PrintableText.isPrintable(how)) {
       fail(
-          word + " must be followed by at most " + GONE_CHARACTERS_MAX + " printable characters in UTF-8",
+          word
+              + " must be followed by at most "
+              + GONE_CHARACTERS_MAX
+              + " printable characters in UTF-8",
           false,
           sink);
     } else {

@@ -1,9 +1,9 @@
 package io.phial.protocol;
 
-import java.nio.charset.StandardCharsets;
-import java.net.URLEncoder;
 import io.phial.protocol.RegistrationMessage.Hello;
 import io.phial.protocol.RegistrationMessage.Welcome;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.regex.Matcher;

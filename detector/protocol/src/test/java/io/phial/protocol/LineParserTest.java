@@ -372,7 +372,8 @@ class LineParserTest {
     String id = PrintableText.startInBytes(PrintableText.masked(name, '='), ClientIds.LENGTH_MAX);
     String reason = LineParser.reason("x" + text);
     var line =
-        new BeatLine(id, 1_000, 7, BeatLine.toPayload(text), true, true, true, ClientTraits.NONE, 0);
+        new BeatLine(
+            id, 1_000, 7, BeatLine.toPayload(text), true, true, true, ClientTraits.NONE, 0);
     var check = new FailedCheck(FailedCheck.State.FAILED, 0, reason);
     String results = ChecksLine.encode(new CheckResults(1, 1, 1_000, reason));
 
@@ -454,7 +455,7 @@ class LineParserTest {
             message(),
             Arbitraries.strings().withCharRange('\0', '\u00ff').ofMaxLength(40),
             Arbitraries.of("BYE\n", "x".repeat(1_100), "HEARTBEAT =\n", "HEART", "\r"),
- Arbitraries.of("HEARTBEAT = ", "RUN = ", "DOWN = ", "GONE ", "%", "%F0", "%20", " "))
+            Arbitraries.of("HEARTBEAT = ", "RUN = ", "DOWN = ", "GONE ", "%", "%F0", "%20", " "))
         .list()
         .ofMaxSize(60);
   }

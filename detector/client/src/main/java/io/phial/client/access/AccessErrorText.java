@@ -1,8 +1,8 @@
 package io.phial.client.access;
 
-import io.phial.common.PrintableText;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
+import io.phial.common.PrintableText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
