@@ -1,8 +1,8 @@
 package io.phial.agent;
 
-import java.nio.charset.StandardCharsets;
 import io.phial.common.PrintableText;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 

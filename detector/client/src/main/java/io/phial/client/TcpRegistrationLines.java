@@ -2,11 +2,11 @@ package io.phial.client;
 
 import static io.phial.common.Nanos.MILLI;
 
-import java.util.regex.Pattern;
-import io.phial.protocol.LineIds;
 import io.phial.common.PrintableText;
 import io.phial.protocol.BeatLine;
 import io.phial.protocol.ClientTraits;
+import io.phial.protocol.LineIds;
+import java.util.regex.Pattern;
 
 /**
  * Builds the lines in which a TCP client declares its id, interval and NAT timeout. Not

@@ -1,7 +1,7 @@
 package io.phial.controller;
 
-import io.phial.common.PrintableText;
 import io.phial.common.FairShares;
+import io.phial.common.PrintableText;
 import io.phial.common.UsageCounts;
 import io.phial.controller.JobRules.Event;
 import io.phial.controller.JobRules.Step;

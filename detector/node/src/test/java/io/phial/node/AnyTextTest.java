@@ -39,8 +39,32 @@ class AnyTextTest {
   private static final int TRIES = 5;
   private static final List<String> PIECES =
       List.of(
-          " ", "  ", "%", "%20", "+", "&", "#", "?", "=", " = ", "/", "/../", ";", "\"", "\\", "<",
-          "{", "*", "a", "été", "диск", "窓", "😀", "\u00a0", " state=failed reason=", "&exit=0");
+          " ",
+          "  ",
+          "%",
+          "%20",
+          "+",
+          "&",
+          "#",
+          "?",
+          "=",
+          " = ",
+          "/",
+          "/../",
+          ";",
+          "\"",
+          "\\",
+          "<",
+          "{",
+          "*",
+          "a",
+          "été",
+          "диск",
+          "窓",
+          "😀",
+          "\u00a0",
+          " state=failed reason=",
+          "&exit=0");
 
   private static PhialNode node;
 

@@ -1,10 +1,10 @@
 package io.phial.spring;
 
-import io.phial.common.PrintableText;
 import io.phial.client.ConnectionStatusListener;
 import io.phial.client.Phial;
 import io.phial.client.access.DaemonThreads;
 import io.phial.client.watch.PhialWatcher;
+import io.phial.common.PrintableText;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package io.phial.core.alert;
 
-import io.phial.common.PrintableText;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.common.Nanos;
+import io.phial.common.PrintableText;
 import io.phial.core.alert.ScanResult.Explanation;
 import io.phial.core.alert.ScanResult.Failure;
 import io.phial.core.alert.ScanResult.Members;
@@ -410,7 +410,10 @@ public final class FailureScan {
           int row = shard.rowOf(one.id());
           String reason = reason(row, shard.snapshot(row, nowNanos), nowNanos);
           explained.add(
-              new Failure(one.id(), PrintableText.startInChars(reason, MEMBER_REASON_CHARS_MAX), one.atEpochMillis()));
+              new Failure(
+                  one.id(),
+                  PrintableText.startInChars(reason, MEMBER_REASON_CHARS_MAX),
+                  one.atEpochMillis()));
         }
       }
       int count = found.count() - found.latest().size() + explained.size();

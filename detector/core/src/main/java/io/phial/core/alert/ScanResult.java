@@ -1,7 +1,7 @@
 package io.phial.core.alert;
 
-import io.phial.common.PrintableText;
 import io.phial.Verdict;
+import io.phial.common.PrintableText;
 import io.phial.core.PayloadText;
 import io.phial.core.blind.ProlongedBlindness;
 import io.phial.core.health.Health;
@@ -60,7 +60,9 @@ public record ScanResult(
     static Explanation of(ClientSpec client, String reason, byte[] payload, long overdueMillis) {
       // In JSON, a control character takes six bytes, and the result must fit into one message.
       String text = PayloadText.withoutColours(PayloadText.of(client, payload));
-      String details = PrintableText.endInBytes(text.replaceAll("[\\p{Cntrl}&&[^\\t\\n\\r]]", " "), DETAILS_BYTES_MAX);
+      String details =
+          PrintableText.endInBytes(
+              text.replaceAll("[\\p{Cntrl}&&[^\\t\\n\\r]]", " "), DETAILS_BYTES_MAX);
       return new Explanation(reason, details, client.zone(), client.machine(), overdueMillis);
     }
 

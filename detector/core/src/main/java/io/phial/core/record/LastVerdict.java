@@ -1,7 +1,7 @@
 package io.phial.core.record;
 
-import io.phial.common.PrintableText;
 import io.phial.Verdict;
+import io.phial.common.PrintableText;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,5 @@
 package io.phial.node.api;
 
-import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.common.Xxh64;
 import io.phial.core.report.Report;
 import io.phial.core.report.Report.Run.Step;
@@ -8,6 +7,7 @@ import io.phial.core.spec.ClientSpec;
 import io.phial.membership.net.SourceAddress;
 import io.phial.node.admin.Expectations;
 import io.phial.node.config.Expectation;
+import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.limits.FairQueue;
 import io.phial.protocol.ClientIds;

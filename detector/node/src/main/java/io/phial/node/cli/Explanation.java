@@ -63,7 +63,10 @@ final class Explanation {
     if (client.has("payload")) {
       paragraphs.put(
           "payload",
-          "Received " + client.duration("payloadAgeMs") + " ago: " + client.text("payload").replace("\t", "    "));
+          "Received "
+              + client.duration("payloadAgeMs")
+              + " ago: "
+              + client.text("payload").replace("\t", "    "));
     }
     if (client.is("partial")) {
       warn(paragraphs, "a node that is out of reach may know better");

@@ -1,7 +1,5 @@
 package io.phial.node.ingress;
 
-import java.nio.charset.StandardCharsets;
-import java.net.URLDecoder;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.phial.Transport;
 import io.phial.core.report.Caller;
@@ -14,6 +12,8 @@ import io.phial.protocol.ClientIds;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.ClientTraitsText;
 import io.phial.protocol.LineParser;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;

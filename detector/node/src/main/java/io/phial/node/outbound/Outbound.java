@@ -1,8 +1,8 @@
 package io.phial.node.outbound;
 
-import io.phial.common.PrintableText;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.util.NetUtil;
+import io.phial.common.PrintableText;
 import io.phial.common.SavedText;
 import io.phial.membership.net.ConnectFailures;
 import io.phial.node.config.OutboundSettings;
@@ -205,9 +205,7 @@ public final class Outbound implements Shareable {
         Objects.requireNonNullElse(failure.getMessage(), failure.getClass().getSimpleName())
             .replaceFirst(": \\S*/\\S+$", "")
             .replaceFirst("^null$|^connect\\(\\.\\.\\) failed.*?: ", "");
-    return text.isEmpty()
-        ? "no route to the host"
-        : PrintableText.line(text, CAUSE_CHARACTERS_MAX);
+    return text.isEmpty() ? "no route to the host" : PrintableText.line(text, CAUSE_CHARACTERS_MAX);
   }
 
   /** Returns whether the other side took too long to accept or to answer. */
