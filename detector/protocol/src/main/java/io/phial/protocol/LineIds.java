@@ -1,7 +1,9 @@
 package io.phial.protocol;
 
-import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +15,12 @@ public final class LineIds {
   static final String MARK = "=";
 
   static final String RULE = "id must be one word, or = and a percent-encoded word";
+
+  private static final HexFormat PERCENT = HexFormat.of().withPrefix("%");
+  private static final Pattern ESCAPES = Pattern.compile("(?:%\\p{XDigit}{2})++");
+
+  /** With an equals sign, the word is a key, and the id is missing. */
+  private static final Pattern MALFORMED = Pattern.compile("=|%(?!\\p{XDigit}{2})");
 
   private LineIds() {}
 
@@ -32,12 +40,11 @@ public final class LineIds {
 
   /** Decodes the word after the mark, in which a plus is not a space. Null if it is no valid id. */
   static @Nullable String decode(String word) {
-    try {
-      String id = URLDecoder.decode(word.replace("+", "%2B"), StandardCharsets.UTF_8);
-      // With an equals sign, the word is a key, and the id is missing.
-      return word.indexOf('=') < 0 && ClientIds.isValid(id) ? id : null;
-    } catch (IllegalArgumentException e) {
-      return null;
-    }
+    String id = ESCAPES.matcher(word).replaceAll(found -> replacement(found.group()));
+    return !MALFORMED.matcher(word).find() && ClientIds.isValid(id) ? id : null;
+  }
+
+  private static String replacement(String escapes) {
+    return Matcher.quoteReplacement(new String(PERCENT.parseHex(escapes), StandardCharsets.UTF_8));
   }
 }

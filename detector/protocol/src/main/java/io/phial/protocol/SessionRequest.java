@@ -2,7 +2,6 @@ package io.phial.protocol;
 
 import io.phial.protocol.RegistrationMessage.Hello;
 import io.phial.protocol.RegistrationMessage.Welcome;
-import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Locale;
@@ -13,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 /** Encodes a hello as {@code POST /v1/sessions} and a welcome as its response. Thread-safe. */
 public final class SessionRequest {
   private static final HexFormat HEX = HexFormat.of();
+  private static final HexFormat PERCENT = HEX.withUpperCase().withPrefix("%");
+  private static final Pattern RESERVED = Pattern.compile("[^\\w.-]+");
   private static final Pattern SESSION = field("session", "\"([0-9a-f]{8})\"");
   private static final Pattern KEY = field("key", "\"([0-9a-f]{32})\"");
   private static final Pattern TICKET = field("ticket", "\"([0-9a-f]{16})\"");
@@ -76,7 +77,9 @@ public final class SessionRequest {
   }
 
   private static String percentEncode(String value) {
-    return URLEncoder.encode(value, StandardCharsets.UTF_8);
+    return RESERVED
+        .matcher(value)
+        .replaceAll(found -> PERCENT.formatHex(found.group().getBytes(StandardCharsets.UTF_8)));
   }
 
   private static Pattern field(String name, String value) {
