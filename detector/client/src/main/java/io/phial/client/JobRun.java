@@ -3,6 +3,8 @@ package io.phial.client;
 import io.phial.client.DurableReport.Kind;
 import io.phial.common.Bounds;
 import io.phial.protocol.LineParser;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -74,14 +76,13 @@ public final class JobRun {
     return confirmed;
   }
 
-  /** Encodes a parameter so that it stays as short as its value. */
+  /** Encodes a parameter of a query. */
   static String parameter(String name, String value) {
+    // A query may contain slashes and commas, and schedules are full of them.
     return name
         + "="
-        + value
-            .replace('\t', ' ')
-            .replaceAll("[^ -~]|[%&#]", "?")
-            .replace("+", "%2B")
-            .replace(' ', '+');
+        + URLEncoder.encode(value.replace('\t', ' '), StandardCharsets.UTF_8)
+            .replace("%2F", "/")
+            .replace("%2C", ",");
   }
 }

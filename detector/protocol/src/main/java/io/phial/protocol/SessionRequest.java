@@ -2,6 +2,7 @@ package io.phial.protocol;
 
 import io.phial.protocol.RegistrationMessage.Hello;
 import io.phial.protocol.RegistrationMessage.Welcome;
+import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.regex.Matcher;
@@ -11,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /** Encodes a hello as {@code POST /v1/sessions} and a welcome as its response. Thread-safe. */
 public final class SessionRequest {
   private static final HexFormat HEX = HexFormat.of();
-  private static final Pattern RESERVED = Pattern.compile("[^\\w.-]");
+  private static final HexFormat PERCENT = HEX.withUpperCase().withPrefix("%");
+  private static final Pattern RESERVED = Pattern.compile("[^\\w.-]+");
   private static final Pattern SESSION = field("session", "\"([0-9a-f]{8})\"");
   private static final Pattern KEY = field("key", "\"([0-9a-f]{32})\"");
   private static final Pattern TICKET = field("ticket", "\"([0-9a-f]{16})\"");
@@ -74,11 +76,10 @@ public final class SessionRequest {
         .withQuietMillisMax(Integer.parseInt(find(QUIET_MAX, json, anySilence)));
   }
 
-  // The id of a hello is ASCII.
-  private static String percentEncode(String id) {
+  private static String percentEncode(String value) {
     return RESERVED
-        .matcher(id)
-        .replaceAll(found -> "%" + HEX.withUpperCase().toHexDigits((byte) found.group().charAt(0)));
+        .matcher(value)
+        .replaceAll(found -> PERCENT.formatHex(found.group().getBytes(StandardCharsets.UTF_8)));
   }
 
   private static Pattern field(String name, String value) {

@@ -2,6 +2,7 @@ package io.phial.client.access;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
+import io.phial.common.PrintableText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
@@ -70,7 +71,7 @@ public final class AccessErrorText {
   }
 
   private static String printable(String text) {
-    return text.replaceAll("[\\p{C}\\p{Zl}\\p{Zp}]", "?");
+    return PrintableText.masked(text, '?');
   }
 
   /** True if the problem is a missing or refused token, or a missing right. */

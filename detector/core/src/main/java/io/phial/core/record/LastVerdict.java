@@ -1,6 +1,7 @@
 package io.phial.core.record;
 
 import io.phial.Verdict;
+import io.phial.common.PrintableText;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +20,7 @@ public record LastVerdict(
 
   /** Truncates the reason. */
   public LastVerdict {
-    reason = reason.substring(0, Math.min(reason.length(), REASON_CHARS_MAX));
+    reason = PrintableText.startInChars(reason, REASON_CHARS_MAX);
   }
 
   /** Creates a verdict about a client whose past is unknown. */

@@ -7,6 +7,7 @@ import io.phial.core.spec.ClientSpec;
 import io.phial.membership.net.SourceAddress;
 import io.phial.node.admin.Expectations;
 import io.phial.node.config.Expectation;
+import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.limits.FairQueue;
 import io.phial.protocol.ClientIds;
@@ -155,7 +156,7 @@ record JobPingEndpoint(
         .results()
         .map(status -> status.group(1))
         .filter(status -> !SUCCESS.matcher(status).matches())
-        .map(status -> LineParser.reason("status=" + status))
+        .map(status -> LineParser.reason("status=" + BeatUrlParameters.freeText(status)))
         .findFirst()
         .orElse("");
   }

@@ -12,6 +12,8 @@ import io.phial.protocol.ClientIds;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.ClientTraitsText;
 import io.phial.protocol.LineParser;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -115,6 +117,12 @@ public final class BeatUrlParameters {
   public static String segment(String name, String encoded) throws InvalidParameterException {
     return decoded(
         name, encoded, text -> QueryStringDecoder.decodeComponent(text.replace("+", "%2B")));
+  }
+
+  /** Decodes a query's value that must not be refused. It may be raw UTF-8, or have a bare %. */
+  public static String freeText(String value) {
+    String text = new String(value.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+    return URLDecoder.decode(text.replaceAll("%(?!\\p{XDigit}{2})", "%25"), StandardCharsets.UTF_8);
   }
 
   /** Returns the decoded id if a client may choose it. */
