@@ -74,6 +74,18 @@ public final class Cron {
     }
   }
 
+  /**
+   * Refuses an expression that schedulers read differently, such as {@code wed,sat-sun}. Call it
+   * for each one that a user gives. Stored ones are exempt, and keep the times that they had.
+   *
+   * @throws IllegalArgumentException with a message for the user
+   */
+  public void requireUnambiguous() {
+    if (times instanceof Crontab crontab) {
+      crontab.requireUnambiguous();
+    }
+  }
+
   /** Returns whether the expression is that of a systemd timer. */
   public boolean isCalendar() {
     return times instanceof OnCalendar;

@@ -8,10 +8,10 @@ import io.phial.protocol.ClientIds;
 import java.time.LocalDate;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -26,18 +26,7 @@ final class Crontab implements RunTimes, ClockPattern {
   private static final int SHIFT_MINUTES_MAX = 120;
 
   private static final String BOUND = "five fields such as 0 3 * * 1-5";
-  private static final Pattern ITEM =
-      Pattern.compile("(?:[*?](?:-\\w+)?|(\\w+)(?:-(\\w+))?)(?:/(\\d{1,9}))?");
   private static final Pattern BLANKS = Pattern.compile("[ \\t]+");
-  private static final Pattern COMMAS = Pattern.compile(",+");
-  private static final Pattern OUTER_COMMAS = Pattern.compile("^,+|,+$");
-  private static final Pattern PLUS = Pattern.compile("\\+(?=\\d)");
-  private static final Pattern NUMBER = Pattern.compile("\\d{1,9}");
-  private static final Pattern NAME = Pattern.compile("[a-z]{3,}");
-  private static final List<String> MONTHS =
-      List.of("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec");
-  private static final List<String> WEEKDAYS =
-      List.of("sun", "mon", "tue", "wed", "thu", "fri", "sat");
   private static final Map<String, String> NICKNAMES =
       Map.of(
           "@hourly", "0 * * * *",
@@ -50,6 +39,7 @@ final class Crontab implements RunTimes, ClockPattern {
 
   private final String expression;
   private final ZoneClock clock;
+  private final List<String> ambiguities = new ArrayList<>();
 
   // One bit for each value of a field.
   private final long minutes;
@@ -73,61 +63,44 @@ final class Crontab implements RunTimes, ClockPattern {
     require(expression.length() <= Cron.CHARS_MAX, "at most " + Cron.CHARS_MAX + " characters");
     String text = NICKNAMES.getOrDefault(expression, expression).toLowerCase(Locale.ROOT);
     String[] words = BLANKS.split(text, -1);
-    require(words.length == 5);
-    minutes = bits(words[0], 0, 59, List.of());
-    hours = bits(words[1], 0, 23, List.of());
-    days = bits(words[2], 1, 31, List.of());
-    months = bits(words[3], 1, 12, MONTHS);
-    long week = bits(words[4], 0, 7, WEEKDAYS);
+    require(words.length == 5, BOUND);
+    minutes = bits(CrontabField.MINUTE, words);
+    hours = bits(CrontabField.HOUR, words);
+    days = bits(CrontabField.DAY, words);
+    months = bits(CrontabField.MONTH, words);
+    long week = bits(CrontabField.WEEKDAY, words);
     weekdays = week | (week & 1) << 7;
     isFixedTime = !isStar(words[0]) && !isStar(words[1]);
     isEitherDay = !isStar(words[2]) && !isStar(words[4]);
     gaps = RunGaps.ofCycle(List.of(this));
-    require(
-        gaps.secondsMax() > 0,
-        "due on a date that exists, with ranges that rise, as in 5-7 for Friday to Sunday");
+    if (gaps.secondsMax() == 0) {
+      requireUnambiguous();
+    }
+    require(gaps.secondsMax() > 0, "due on a date that exists");
   }
 
   private static boolean isStar(String field) {
     return field.startsWith("*") || field.startsWith("?");
   }
 
-  /**
-   * Reads a field. As in cron, a range that falls holds nothing, and a step may exceed its range.
-   */
-  private long bits(String field, int first, int last, List<String> names) {
-    long bits = 0;
-    for (String item : COMMAS.split(OUTER_COMMAS.matcher(field).replaceAll(""), -1)) {
-      Matcher parts = ITEM.matcher(PLUS.matcher(item).replaceAll(""));
-      require(parts.matches());
-      int step = parts.group(3) == null ? 1 : Integer.parseInt(parts.group(3));
-      int from = parts.group(1) == null ? first : value(parts.group(1), first, names);
-      int to = from;
-      if (parts.group(2) != null) {
-        to = value(parts.group(2), first, names);
-      } else if (parts.group(1) == null || parts.group(3) != null) {
-        // The week ends with Saturday, although 7 is another name of Sunday.
-        to = names.equals(WEEKDAYS) ? Math.max(from, last - 1) : last;
-      }
-      require(step > 0 && Math.min(from, to) >= first && Math.max(from, to) <= last);
-      for (int value = from; value <= to; value += step) {
-        bits |= 1L << value;
-      }
+  private long bits(CrontabField field, String[] words) {
+    try {
+      return field.bits(words[field.ordinal()], ambiguities::add);
+    } catch (IllegalArgumentException e) {
+      throw refusal(String.valueOf(e.getMessage()));
     }
-    return bits;
   }
 
-  /** Of a name, only the first three letters count. */
-  private int value(String word, int first, List<String> names) {
-    if (NUMBER.matcher(word).matches()) {
-      return Integer.parseInt(word);
+  /** See {@link Cron#requireUnambiguous}. */
+  void requireUnambiguous() {
+    if (!ambiguities.isEmpty()) {
+      throw refusal(ambiguities.getFirst());
     }
-    require(NAME.matcher(word).matches() && names.contains(word.substring(0, 3)));
-    return first + names.indexOf(word.substring(0, 3));
   }
 
-  private void require(boolean isWellFormed) {
-    require(isWellFormed, BOUND);
+  private IllegalArgumentException refusal(String fault) {
+    return new IllegalArgumentException(
+        "cron must be " + BOUND + ", was " + ClientIds.printable(expression) + ": " + fault);
   }
 
   private void require(boolean holds, String bound) {

@@ -80,6 +80,14 @@ public record Schedule(
     check(isValid, name, "10ms to " + DurationText.exact(nanosMax), DurationText.exact(nanos));
   }
 
+  /** Returns this schedule if it passes {@link Cron#requireUnambiguous}. */
+  public Schedule unambiguous() {
+    if (!cron.isEmpty()) {
+      Cron.of(cron, zone).requireUnambiguous();
+    }
+    return this;
+  }
+
   /** Returns whether the grace is the one that this schedule would have by default. */
   public boolean hasDefaultGrace() {
     return equals(new Schedule(cron, zone, intervalNanos, 0, runNanosMax));

@@ -133,8 +133,39 @@ class CronTest {
       assertThatIllegalArgumentException()
           .as(bad)
           .isThrownBy(() -> new Cron(bad, "UTC"))
-          .withMessageContaining("5-7 for Friday to Sunday");
+          .withMessageContaining("runs backwards");
     }
+  }
+
+  @Test
+  void shouldRefuseWhatCronsReadDifferentlyUnlessItIsStored() {
+    Map.of(
+            "0 3 * * WED,SAT-SUN", "the day of the week sat-sun runs backwards",
+            "0 3 13 * fri-sun", "the day of the week fri-sun runs backwards",
+            "0 5,22-2 * * *", "the hour 22-2 runs backwards",
+            "0 3 * jun,nov-feb *", "the month nov-feb runs backwards",
+            "0 3 * * monwedfri", "the day of the week monwedfri is not 0 to 7",
+            "1+5 * * * *", "the minute 1+5 is not a value",
+            "0 3 *-9/2 * *", "the day of the month *-9/2 is not a value")
+        .forEach((expression, fault) -> {
+          Cron stored = Cron.of(expression, "UTC");
+          assertThatIllegalArgumentException()
+              .isThrownBy(stored::requireUnambiguous)
+              .withMessageContaining(fault);
+        });
+  }
+
+  @Test
+  void shouldNameTheFieldThatIsWrong() {
+    Map.of(
+            "0 24 * * *", "the hour 24 is not 0 to 23",
+            "0 3 L * *", "the day of the month l is not 1 to 31",
+            "0 3 * * 1#2", "the day of the week 1#2 is not a value",
+            "*/0 * * * *", "the minute */0 has a step of 0")
+        .forEach((expression, fault) ->
+            assertThatIllegalArgumentException()
+                .isThrownBy(() -> Cron.of(expression, "UTC"))
+                .withMessageContaining(fault));
   }
 
   @Test

@@ -82,7 +82,7 @@ public final class RecurringMutes {
         new HashMap<>(Map.of("id", fact.text().subject().split("\n", 2)[0]));
     fields.forEach(field -> options.put(field.getKey(), String.valueOf(field.getValue())));
     return new Stored(
-        RecurringMute.of(Place.FLAG, options),
+        RecurringMute.ofStored(Place.FLAG, options),
         options.getOrDefault("set", ""),
         fact.text().author());
   }

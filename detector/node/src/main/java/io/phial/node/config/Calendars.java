@@ -19,6 +19,9 @@ public final class Calendars {
     String calendar = options.getOrDefault(ON_CALENDAR, "").strip();
     if (!cron.isEmpty() && !calendar.isEmpty()) {
       throw new IllegalArgumentException("give either cron or on-calendar");
+    } else if (cron.equals("@reboot")) {
+      throw new IllegalArgumentException(
+          "cron must name times at which something is due, and @reboot names none");
     }
     return calendar.isEmpty() ? cron : Cron.CALENDAR_PREFIX + calendar;
   }

@@ -175,9 +175,6 @@ public record DeclaredExpectation(
         && options.getOrDefault("interval", "").matches("([1-9]|1[0-2]) ?M")) {
       throw new IllegalArgumentException(
           "interval could mean minutes or months; write m for minutes, or use cron");
-    } else if ("@reboot".equals(options.get(CRON.name()))) {
-      throw new IllegalArgumentException(
-          "cron must name times at which a run is due, so a job that runs at boot cannot be expected");
     }
     String file = options.getOrDefault(SECRET_FILE, "");
     if (Secret.looksLikeKey(file)) {
@@ -197,7 +194,7 @@ public record DeclaredExpectation(
     boolean hasSecret = options.remove(ProbeSecrets.OPTION) != null || hasDeclaredPingSecret;
     return new DeclaredExpectation(
         Place.FLAG,
-        Expectation.of(stored.id(), options),
+        Expectation.ofAccepted(stored.id(), options),
         Secret.of(hasSecret ? Secret.MASK : ""),
         "");
   }

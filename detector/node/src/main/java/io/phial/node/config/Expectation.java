@@ -103,6 +103,15 @@ public record Expectation(
 
   /** Reads the {@link #options}, and ignores others. */
   public static Expectation of(String id, Map<String, String> options) {
+    Expectation given = ofAccepted(id, options);
+    if (given.schedule != null) {
+      var _ = given.schedule.unambiguous();
+    }
+    return given;
+  }
+
+  /** As {@link #of}, for options that some version has accepted before. */
+  static Expectation ofAccepted(String id, Map<String, String> options) {
     boolean isProbe = !Collections.disjoint(options.keySet(), ProbeTarget.OPTIONS);
     if (!isProbe && options.containsKey(ProbeSecrets.OPTION)) {
       throw new IllegalArgumentException("only a probe takes secrets");
@@ -140,13 +149,13 @@ public record Expectation(
    * one. So a grace that equals the default counts as the default, unless it is marked.
    */
   public static Expectation ofStored(String id, Map<String, String> stored) {
-    Expectation read = of(id, stored);
+    Expectation read = ofAccepted(id, stored);
     if (stored.containsKey(GRACE_CHOSEN) || !read.hasChosenTheDefaultGrace()) {
       return read;
     }
     Map<String, String> options = read.options();
     options.remove(GRACE);
-    return of(id, options);
+    return ofAccepted(id, options);
   }
 
   /** Returns the {@link #options} as the nodes store them. */

@@ -56,6 +56,12 @@ public record RecurringMute(Place place, String id, Cron starts, Duration length
 
   /** Reads the {@link #options}, and ignores others. */
   public static RecurringMute of(Place place, Map<String, String> options) {
+    startsOf(options).requireUnambiguous();
+    return ofStored(place, options);
+  }
+
+  /** As {@link #of}, for options that some version has accepted before. */
+  public static RecurringMute ofStored(Place place, Map<String, String> options) {
     return new RecurringMute(
         place,
         Objects.requireNonNull(options.get("id")),

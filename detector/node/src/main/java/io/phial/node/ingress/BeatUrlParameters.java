@@ -173,7 +173,7 @@ public final class BeatUrlParameters {
                       parameters.getOrDefault("tz", ""),
                       client.intervalNanos(),
                       traits.graceMillis() * 1_000_000,
-                      millis("max-run", parameters.get("max-run"), "31d") * 1_000_000));
+                      millis("max-run", parameters.get("max-run"), "31d") * 1_000_000).unambiguous());
     } catch (IllegalArgumentException e) {
       throw new InvalidParameterException(String.valueOf(e.getMessage()));
     }
