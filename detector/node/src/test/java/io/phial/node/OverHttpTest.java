@@ -132,6 +132,17 @@ class OverHttpTest {
     "/3221225477,DEAD,exit code 3221225477",
     "?status=down,DEAD,status=down",
     "/0?status=timeout,DEAD,status=timeout",
+    "/24?status=success,ALIVE,",
+    "/USR1?status=success,ALIVE,",
+    "/TERM?status=success,DEAD,killed by SIGTERM",
+    "/fail?status=success,DEAD,",
+    "/24?status=up,DEAD,exit code 24",
+    "/1?status=exit-code,DEAD,status=exit-code",
+    "/0?status=protocol,DEAD,status=protocol",
+    "/0?status=watchdog,DEAD,status=watchdog",
+    "/0?status=oom-kill,DEAD,status=oom-kill",
+    "/?status=resources,DEAD,status=resources",
+    "/1?status=exec-condition,UNKNOWN,",
     "?status=up,ALIVE,",
     "/0?status=success,ALIVE,"
   })

@@ -18,6 +18,7 @@ import io.vertx.core.http.HttpServerRequest;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -41,6 +42,9 @@ record JobPingEndpoint(
       Pattern.compile(
           "(?i)(?:SIG)?(HUP|INT|QUIT|ILL|TRAP|ABRT|BUS|FPE|KILL|USR[12]|SEGV|PIPE|ALRM|TERM|STKFLT"
               + "|XCPU|XFSZ|VTALRM|PROF|IO|POLL|PWR|SYS|RTM(?:IN|AX)(?:(?:[+-]|%2B)\\d\\d?)?)");
+
+  /** systemd calls these a success for most types of service, although they cut the run short. */
+  private static final Set<String> STOP_SIGNALS = Set.of("HUP", "INT", "TERM", "PIPE");
 
   /** Answers and returns true if the request is for a ping URL. */
   boolean take(HttpServerRequest request) {
@@ -103,9 +107,22 @@ record JobPingEndpoint(
         .collect(Collectors.joining("/"));
   }
 
-  private void ping(HttpServerRequest request, ClientSpec job, String secret, String suffix) {
+  private void ping(HttpServerRequest request, ClientSpec job, String secret, String given) {
+    List<String> statuses =
+        STATUS
+            .matcher(Objects.requireNonNullElse(request.query(), ""))
+            .results()
+            .map(status -> status.group(1))
+            .toList();
+    if (statuses.equals(List.of("exec-condition"))) {
+      // ExecCondition has skipped the run, so it has neither failed nor taken place.
+      ClientSpec skipped = job.withIncarnation(incarnation(request, Step.LOG));
+      ingress.ping(request, skipped, Step.LOG, 0, "", secret);
+      return;
+    }
+    String suffix = statuses.equals(List.of("success")) && maySucceed(given) ? "" : given;
     int code = isExitCode(suffix) ? Integer.parseInt(suffix) : -1;
-    String failure = failure(suffix, request);
+    String failure = failure(suffix, statuses);
     Step step =
         !failure.isEmpty()
             ? Step.FAILURE
@@ -135,6 +152,14 @@ record JobPingEndpoint(
     return id.find() ? offset + 1 + (Xxh64.hash(id.group(1), 0) >>> 25) : 0;
   }
 
+  /** Whether systemd's result wins over an exit status; see SuccessExitStatus in its manual. */
+  private static boolean maySucceed(String suffix) {
+    Matcher signal = SIGNAL.matcher(suffix);
+    return signal.matches()
+        ? !STOP_SIGNALS.contains(signal.group(1).toUpperCase(Locale.ROOT))
+        : isExitCode(suffix);
+  }
+
   private static boolean isExitCode(String suffix) {
     return suffix.matches("[0-9]{1,3}") && Integer.parseInt(suffix) <= EXIT_CODE_MAX;
   }
@@ -143,17 +168,14 @@ record JobPingEndpoint(
    * Returns the reason if a signal, an unusual exit code or a status says that the run has failed,
    * or else nothing.
    */
-  private static String failure(String suffix, HttpServerRequest request) {
+  private static String failure(String suffix, List<String> statuses) {
     Matcher signal = SIGNAL.matcher(suffix);
     if (signal.matches()) {
       return "killed by SIG" + signal.group(1).toUpperCase(Locale.ROOT).replace("%2B", "+");
     } else if (suffix.matches("-?[1-9]\\d{0,9}") && !isExitCode(suffix)) {
       return "exit code " + suffix; // Python has negative ones, and Windows large ones.
     }
-    return STATUS
-        .matcher(Objects.requireNonNullElse(request.query(), ""))
-        .results()
-        .map(status -> status.group(1))
+    return statuses.stream()
         .filter(status -> !SUCCESS.matcher(status).matches())
         .map(status -> LineParser.reason("status=" + status))
         .findFirst()

@@ -62,10 +62,11 @@ record DropIn(String serviceName, @Nullable Unit service, ImportOptions options)
           "OnSuccess=" + name + "-success.service\nOnFailure=" + name + "-failure.service\n";
       files.add(unit(path + ".conf", title + "[Unit]\n" + hooks));
       String head = title + "[Service]\nType=oneshot\n" + environment + "ExecStart=";
-      files.add(unit(name + "-success.service", head + curl(AT_END, url + "?")));
+      String query = maySkip() ? "?status=${MONITOR_SERVICE_RESULT}&" : "?";
+      files.add(unit(name + "-success.service", head + curl(AT_END, url + query)));
       files.add(unit(name + "-failure.service", head + curl(AT_END, url + "/fail?")));
     } else {
-      String code = acceptsOtherExitCodes() ? "" : "/${EXIT_STATUS}";
+      String code = succeedsByStopSignal() ? "" : "/${EXIT_STATUS}";
       // The minus keeps a failed report from failing the run.
       String start = "ExecStartPre=-" + curl(AT_START, url + "/start?");
       String end = "ExecStopPost=-" + curl(AT_END, url + code + "?status=${SERVICE_RESULT}&");
@@ -76,10 +77,15 @@ record DropIn(String serviceName, @Nullable Unit service, ImportOptions options)
     return files;
   }
 
-  private boolean acceptsOtherExitCodes() {
-    return service == null
-        || !service.value("Service.SuccessExitStatus").isEmpty()
-        || service.value("Service.ExecStart").matches("[@:+!]*-.*");
+  /** Phial would take such a signal for a run that was cut short. */
+  private boolean succeedsByStopSignal() {
+    return service != null
+        && service.value("Service.SuccessExitStatus").matches(".*(HUP|INT|TERM|PIPE).*");
+  }
+
+  /** OnSuccess also follows a run that a condition has skipped. */
+  private boolean maySkip() {
+    return service != null && !service.value("Service.ExecCondition").isEmpty();
   }
 
   private String curl(String command, String url) {

@@ -66,7 +66,7 @@ class TimerSourceTest {
             "ExecStartPre=-curl", "${PHIAL_BACKUP_URL}/${EXIT_STATUS}?status=${SERVICE_RESULT}")
         .doesNotContain(secret.strip());
     assertThat(
-            Imported.timer(DAILY, ONESHOT + "SuccessExitStatus=24\n")
+            Imported.timer(DAILY, ONESHOT + "SuccessExitStatus=24 SIGTERM\n")
                 .file(DROP_IN + ".conf")
                 .text())
         .doesNotContain("EXIT_STATUS");
