@@ -10,6 +10,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -125,7 +126,11 @@ final class KeyFiles {
     // Only the owner can read a temporary file.
     Path next = Files.createTempFile(whole.getParent(), ".phial-keys", ".tmp");
     try {
-      Files.writeString(next, text, StandardOpenOption.SYNC);
+      Files.writeString(next, text);
+      // Unlike the option SYNC, this also flushes the drive's cache on macOS.
+      try (FileChannel channel = FileChannel.open(next, StandardOpenOption.WRITE)) {
+        channel.force(true);
+      }
       if (whole.getFileSystem().supportedFileAttributeViews().contains("posix")) {
         var view = Files.getFileAttributeView(next, PosixFileAttributeView.class);
         var old =

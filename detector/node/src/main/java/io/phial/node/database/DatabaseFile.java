@@ -207,6 +207,8 @@ final class DatabaseFile {
     Connection connection = config.createConnection("jdbc:sqlite:" + address);
     try {
       execute(connection, "PRAGMA locking_mode = EXCLUSIVE");
+      // On macOS, a plain fsync leaves the data in the drive's cache. Other systems ignore these.
+      execute(connection, "PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON");
       return connection;
     } catch (SQLException e) {
       connection.close();

@@ -113,6 +113,21 @@ class DatabaseTest {
   }
 
   @Test
+  void shouldAskForTheFullFlushThatMacOsNeeds() throws Exception {
+    Database.Work<Boolean> isFull =
+        connection -> {
+          try (var statement = connection.createStatement();
+              var row =
+                  statement.executeQuery(
+                      "SELECT * FROM pragma_fullfsync, pragma_checkpoint_fullfsync")) {
+            return row.next() && row.getBoolean(1) && row.getBoolean(2);
+          }
+        };
+
+    assertThat(await(database.read(isFull, false))).isTrue();
+  }
+
+  @Test
   void shouldFailButNotThrowOnceTheNodeHasStopped() throws Exception {
     await(database.close());
     await(vertx.close());
