@@ -59,7 +59,25 @@ record ConnectOutcome(
   record Outcome(
       MqttConnectReturnCode code,
       MqttProperties properties,
-      @Nullable ConnectOutcome negotiation) {}
+      @Nullable ConnectOutcome negotiation) {
+    /** Says for the log why the client with this id is rejected. */
+    String reason(String id) {
+      return switch (code) {
+        case CONNECTION_REFUSED_USE_ANOTHER_SERVER, CONNECTION_REFUSED_SERVER_UNAVAILABLE ->
+            "this node is shutting down";
+        case CONNECTION_REFUSED_CLIENT_IDENTIFIER_NOT_VALID,
+            CONNECTION_REFUSED_IDENTIFIER_REJECTED ->
+            id.isEmpty()
+                ? "a client without an id must ask for a clean session"
+                : "id " + ClientIds.problem(id);
+        case CONNECTION_REFUSED_BAD_AUTHENTICATION_METHOD ->
+            "it names an authentication method; send the token as the password";
+        case CONNECTION_REFUSED_TOPIC_NAME_INVALID, CONNECTION_REFUSED_NOT_AUTHORIZED ->
+            "the topic of its last will must be a valid topic outside phial/";
+        default -> code.name();
+      };
+    }
+  }
 
   /** Accepts or rejects a CONNECT. */
   static Outcome of(
@@ -97,9 +115,6 @@ record ConnectOutcome(
     if (v5 && header.properties().getProperty(MqttProperties.AUTHENTICATION_METHOD) != null) {
       return MqttConnectReturnCode.CONNECTION_REFUSED_BAD_AUTHENTICATION_METHOD;
     }
-    if (v5 && header.isWillFlag() && header.willQos() > 1) {
-      return MqttConnectReturnCode.CONNECTION_REFUSED_QOS_NOT_SUPPORTED;
-    }
     String topic = connect.payload().willTopic();
     if (header.isWillFlag() && (topic == null || !Topics.isTopic(topic) || Topics.isOwn(topic))) {
       // Wills are never published, but their topic must be valid and not a reserved one.
@@ -135,7 +150,6 @@ record ConnectOutcome(
           && expiry.value() != 0) {
         granted.add(new IntegerProperty(MqttProperties.SESSION_EXPIRY_INTERVAL, 0));
       }
-      granted.add(new IntegerProperty(MqttProperties.MAXIMUM_QOS, 1));
       granted.add(
           new IntegerProperty(MqttProperties.MAXIMUM_PACKET_SIZE, options.messageBytesMax()));
       granted.add(new IntegerProperty(MqttProperties.SUBSCRIPTION_IDENTIFIER_AVAILABLE, 0));

@@ -142,12 +142,13 @@ final class MqttConnection extends RequestReplyConnection {
   }
 
   private void onConnect(MqttConnectMessage connect) {
+    String id = connect.payload().clientIdentifier();
     if (connect.variableHeader().willQos() > MqttQoS.EXACTLY_ONCE.value()) {
       // The codec does not check this.
+      counters().logRefused(id, address(), "the QoS of its last will must be 0 to 2");
       expel(Disconnect.PROTOCOL_ERROR);
       return;
     }
-    String id = connect.payload().clientIdentifier();
     Denial denial = admit(ingress.guard(), ConnectOutcome.isObserverId(id) ? null : id);
     if (denial != null) {
       counters().denied(id, address(), denial);
@@ -160,16 +161,14 @@ final class MqttConnection extends RequestReplyConnection {
             connect, ingress.options(), ingress.profiles(), ingress.leavingFor(isSsl()));
     ConnectOutcome accepted = outcome.negotiation();
     if (accepted == null) {
-      String problem = ClientIds.problem(id);
-      if (problem != null) {
-        counters().logRefused(id, address(), "id " + problem);
-      }
+      counters().logRefused(id, address(), outcome.reason(id));
       counters().refused.increment();
       send(OutgoingPackets.connAck(outcome.code(), outcome.properties()));
       close();
       return;
     }
     parameters = ingress.parameters(accepted.parameters());
+    clientId = accepted.id();
     if (!accepted.isObserver()) {
       if (!declare(ingress.sink(), ingress.profiles(), accepted.spec())) {
         return;
@@ -183,7 +182,6 @@ final class MqttConnection extends RequestReplyConnection {
       }
       counters().registrations.increment();
     }
-    clientId = accepted.id();
 
     suit(ingress.sockets(), ingress.profiles().longestIntervalNanos(accepted.spec()));
     isPunctual = parameters.timeoutSeconds() == parameters.keepAliveSeconds();
@@ -229,10 +227,6 @@ final class MqttConnection extends RequestReplyConnection {
   private void onPublish(MqttPublishMessage publish) {
     String topic = publish.variableHeader().topicName();
     MqttQoS qos = publish.fixedHeader().qosLevel();
-    if (qos == MqttQoS.EXACTLY_ONCE && isV5()) {
-      expel(Disconnect.QOS_NOT_SUPPORTED);
-      return;
-    }
     if (!Topics.isTopic(topic)
         || publish.variableHeader().properties().getProperty(MqttProperties.TOPIC_ALIAS) != null) {
       expel(topic.isEmpty() ? Disconnect.TOPIC_ALIAS_INVALID : Disconnect.TOPIC_NAME_INVALID);
@@ -244,7 +238,7 @@ final class MqttConnection extends RequestReplyConnection {
       answer(OutgoingPackets.reply(MqttMessageType.PUBACK, id, isV5() ? reason : 0));
     } else if (qos == MqttQoS.EXACTLY_ONCE) {
       // Each payload replaces the previous one, so duplicates are harmless.
-      answer(OutgoingPackets.reply(MqttMessageType.PUBREC, id, 0));
+      answer(OutgoingPackets.reply(MqttMessageType.PUBREC, id, isV5() ? reason : 0));
     }
   }
 
@@ -448,6 +442,10 @@ final class MqttConnection extends RequestReplyConnection {
           isJob ? Disconnect.ADMINISTRATIVE_ACTION : Disconnect.SERVER_BUSY,
           ConnectOutcome.retry(refused));
     } else {
+      // The superclass has logged an id of the wrong kind.
+      if (refused.cause() != Refused.Cause.KIND) {
+        counters().logRefused(clientId, address(), refused.reason());
+      }
       send(ConnectOutcome.refusal(refused, isV5()));
       close();
     }

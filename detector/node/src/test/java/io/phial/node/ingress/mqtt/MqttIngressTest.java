@@ -273,6 +273,21 @@ class MqttIngressTest {
   }
 
   @Test
+  void shouldAcceptQos2InVersion5() throws Exception {
+    Client client = new Client();
+    // CONNECT with a will of QoS 2
+    String will = "00" + hex16("a") + hex16("b");
+    String connect = hex16("MQTT") + "0516003c00" + hex16("dev") + will;
+    client.send("10" + RawMqtt.length(connect) + connect);
+    assertThat(client.packet()).matches("20..0000.*");
+    String publish = hex16("phial/beats/dev") + "0007" + "00";
+    client.send("34" + RawMqtt.length(publish) + publish);
+    assertThat(client.packet()).isEqualTo("50020007");
+    client.send("62020007");
+    assertThat(client.packet()).isEqualTo("70020007");
+  }
+
+  @Test
   void shouldAcceptALastWillAndNeverPublishIt() throws Exception {
     Client watcher = connect311("", 60, "");
     watcher.read(4);
