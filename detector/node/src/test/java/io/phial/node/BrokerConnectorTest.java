@@ -157,11 +157,11 @@ class BrokerConnectorTest {
     Map<String, String> settings =
         Map.of(
             "mqtt.broker.topics",
-            "zigbee2mqtt/{id...} interval=1h",
+            "{id}/bridge/# interval=10m, zigbee2mqtt/{id...} interval=25h",
             "mqtt.broker.will-topics",
-            "zigbee2mqtt/{id...}/availability payload={\"state\":\"offline\"} online={\"state\":\"online\"}",
+            "{id}/bridge/state payload={\"state\":\"offline\"} online={\"state\":\"online\"}, zigbee2mqtt/{id...}/availability payload={\"state\":\"offline\"} online={\"state\":\"online\"}",
             "mqtt.broker.ignore-topics",
-            "zigbee2mqtt/bridge/#, zigbee2mqtt/.../set/#, zigbee2mqtt/.../get/#, zigbee2mqtt/.../action");
+            "zigbee2mqtt/bridge/request/#, zigbee2mqtt/.../set/#, zigbee2mqtt/.../get/#, zigbee2mqtt/.../action");
     assertThat(Files.readString(Path.of("../../docs/guides/mqtt.md"))).contains(settings.values());
     PhialNode node = node(settings);
     untilConnected(node);
@@ -181,7 +181,7 @@ class BrokerConnectorTest {
   void shouldWatchIdsOfSeveralLevelsAndLeaveOutSharedTopics() throws Exception {
     broker("allow_anonymous true");
     PhialNode node = zigbeeNode();
-    for (String topic : List.of("bridge/state", "door/set", "hall/lamp/set/state", "door/get")) {
+    for (String topic : List.of("bridge/request/restart", "door/set", "hall/lamp/set/state", "door/get")) {
       publish("zigbee2mqtt/" + topic + " -m 1");
     }
     availability("kitchen/light", "online");
@@ -190,6 +190,55 @@ class BrokerConnectorTest {
     untilLast(node, "kitchen/light", "DEAD");
     assertThat(json(node, "/v1/clients").findValuesAsText("id")).containsExactly("kitchen/light");
     untilLeftOut(node, "ignored", 4);
+  }
+
+  @Test
+  void shouldWatchTheZigbeeBridgeAsOneClient() throws Exception {
+    broker("allow_anonymous true");
+    PhialNode node = zigbeeNode();
+    for (String topic : List.of("bridge/health", "bridge/logging", "bridge/response/x", "lamp")) {
+      publish("zigbee2mqtt/" + topic + " -m 1");
+    }
+    untilLast(node, "lamp", "ALIVE");
+    publish("zigbee2mqtt/bridge/state -r -m '{\"state\":\"offline\"}'");
+
+    untilLast(node, "zigbee2mqtt", "DEAD");
+    assertThat(json(node, "/v1/clients").findValuesAsText("id"))
+        .containsExactlyInAnyOrder("lamp", "zigbee2mqtt");
+  }
+
+  @Test
+  void shouldTreatMessagesThatTheBrokerDropsAsAMonitoringGap() throws Exception {
+    Program broker = broker("allow_anonymous true");
+    Files.writeString(dir.resolve("flood"), ("x".repeat(8_000) + "\n").repeat(3_000));
+    try (StallingLink link = new StallingLink(port)) {
+      PhialNode node =
+          node(
+              Map.of(
+                  "mqtt.broker.url", "mqtt://127.0.0.1:" + link.port(),
+                  "mqtt.broker.topics", "meters/{id} interval=4s grace=2s, tele/{id}/# interval=1h",
+                  "mqtt.broker.will-topics", "tele/{id}/LWT online=Online"));
+      untilConnected(node);
+      publish("tele/plug/STATE -m 1");
+      publish("tele/plug/LWT -r -m Offline");
+      untilLast(node, "plug", "DEAD");
+      publish("meters/gas -m 1");
+      untilLast(node, "gas", "ALIVE");
+
+      link.stall();
+      assertThat(run("mosquitto_pub -p " + port + " -t tele/cam/x -l <flood").exit()).isZero();
+      untilPrinted(broker, "being dropped");
+      publish("meters/gas -m 1");
+      publish("tele/plug/LWT -r -m Online");
+      until("four more pings", () -> link.bytesSentInStall() >= 8);
+      link.resume();
+
+      until("the retained state", () -> metric(node, "phial_broker_left_out_total{reason=\"retained\"}") > 0);
+      publish("tele/plug/STATE -m 1");
+      untilLast(node, "plug", "ALIVE");
+      untilLast(node, "gas", "DEAD");
+      assertThat(json(node, "/v1/clients/gas").get("reason").asText()).contains("messages were lost");
+    }
   }
 
   @Test

@@ -35,9 +35,9 @@ public enum BlindCause {
       "silent clients"),
   /** All nodes have restarted, perhaps at new addresses. */
   RESTART("Phial was down or had just started"),
-  /** No node was subscribed at the MQTT broker. */
+  /** No node was subscribed at the MQTT broker, or messages were dropped on their way. */
   BROKER_AWAY(
-      "no node was subscribed at the MQTT broker",
+      "the MQTT broker was away or its messages were lost",
       "the MQTT broker is away",
       "the devices behind the broker"),
   /** So many services fell silent together that the network is the likelier fault. */

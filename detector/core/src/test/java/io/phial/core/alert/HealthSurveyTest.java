@@ -214,7 +214,7 @@ class HealthSurveyTest {
     assertThat(HealthSurvey.describe(List.of(back)))
         .singleElement()
         .asString()
-        .endsWith("no node was subscribed at the MQTT broker");
+        .endsWith("the MQTT broker was away or its messages were lost");
 
     List<AlertTable.SavedAlert> rows = takeOver(List.of(), survey(blind("n2", away)), 145_000);
     rows = takeOver(rows, survey(blind("n2", back)), 185_000);

@@ -33,6 +33,9 @@ final class BrokerConnection {
     /** The broker has answered this many pings. */
     void onPong(long pongs);
 
+    /** The broker may have dropped messages since the last {@link #onPong}. */
+    void onOverflow();
+
     void onFailed(String reason);
   }
 
@@ -40,11 +43,10 @@ final class BrokerConnection {
   private final MqttClient client;
   private final Outbound outbound;
   private final Listener listener;
+  private final BrokerBacklog backlog = new BrokerBacklog();
   private boolean subscribed;
   private boolean closed;
   private int silentTicks;
-  private long pings;
-  private long pongs;
 
   BrokerConnection(Vertx vertx, BrokerSettings settings, String clientId, Listener listener) {
     this.settings = settings;
@@ -72,13 +74,13 @@ final class BrokerConnection {
   }
 
   void open(List<String> filters) {
-    Map<String, Integer> qos = new LinkedHashMap<>();
-    filters.forEach(filter -> qos.put(filter, 0));
     client.closeHandler(end -> fail("the broker closed the connection"));
     client.exceptionHandler(e -> fail(describe(e)));
     client.subscribeCompletionHandler(ack -> {
       int refused = ack.grantedQoSLevels().indexOf(SUBSCRIPTION_REFUSED);
-      if (refused >= 0) {
+      if (subscribed) {
+        return;
+      } else if (refused >= 0) {
         fail("the broker refused the subscription to " + filters.get(refused));
       } else if (!closed) {
         subscribed = true;
@@ -86,13 +88,21 @@ final class BrokerConnection {
       }
     });
     client.publishHandler(message -> {
+      // Retained ones do not count, or asking for them after an overflow could cause the next.
+      if (!message.isRetain()) {
+        backlog.onMessage();
+      }
       if (!closed) {
         listener.onMessage(message.topicName(), message.payload(), message.isRetain());
       }
     });
     client.pingResponseHandler(pong -> {
-      if (!closed) {
-        listener.onPong(++pongs);
+      BrokerBacklog.State state = backlog.onPong();
+      if (!closed && state == BrokerBacklog.State.OVERFLOWED) {
+        listener.onOverflow();
+      }
+      if (!closed && state != BrokerBacklog.State.DRAINING) {
+        listener.onPong(backlog.pongs());
       }
     });
     Endpoint broker = settings.address();
@@ -103,9 +113,22 @@ final class BrokerConnection {
             address -> connect(broker, address))
         .compose(accepted -> {
           PacketTruncator.install(client, () -> silentTicks = 0);
-          return client.subscribe(qos);
+          return subscribe(filters);
         })
         .onFailure(e -> fail(describe(e)));
+  }
+
+  /** Makes the broker send the retained messages of these filters again (MQTT 3.1.1, 3.8.4). */
+  void resubscribe(List<String> filters) {
+    if (!filters.isEmpty()) {
+      subscribe(filters).onFailure(e -> fail(describe(e)));
+    }
+  }
+
+  private Future<Integer> subscribe(List<String> filters) {
+    Map<String, Integer> qos = new LinkedHashMap<>();
+    filters.forEach(filter -> qos.put(filter, 0));
+    return client.subscribe(qos);
   }
 
   private Future<?> connect(Endpoint broker, InetAddress address) {
@@ -127,14 +150,14 @@ final class BrokerConnection {
     if (++silentTicks > SILENT_TICKS_MAX) {
       fail("no answer for " + SILENT_TICKS_MAX * BrokerConnector.TICK_MILLIS / 1_000 + " s");
     } else if (subscribed && client.isConnected()) {
-      pings++;
+      backlog.onPing();
       client.ping();
     }
   }
 
   /** Returns how many pings were sent. */
   long pings() {
-    return pings;
+    return backlog.pings();
   }
 
   /** Publishes a retained message. An empty payload clears the topic. */

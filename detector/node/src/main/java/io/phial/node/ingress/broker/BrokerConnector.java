@@ -338,6 +338,7 @@ public final class BrokerConnector {
 
   private final class Events implements BrokerConnection.Listener {
     private boolean echoed;
+    private long overflowWarnTick;
 
     @Override
     public void onSubscribed() {
@@ -358,7 +359,8 @@ public final class BrokerConnector {
     @Override
     public void onPong(long pongs) {
       // Mosquitto accepts forbidden subscriptions and messages, and then delivers nothing.
-      if (pongs == ECHO_PONGS_MAX && !echoed) {
+      if (pongs >= ECHO_PONGS_MAX && !echoed) {
+        echoed = true;
         LOG.warn(
             "the MQTT broker {} does not deliver this node's messages; check that"
                 + " mqtt.broker.username may read your topics, and read and write phial/#",
@@ -376,6 +378,21 @@ public final class BrokerConnector {
       }
       broadcastState();
       statuses.step(Objects.requireNonNull(connection)::retain);
+    }
+
+    @Override
+    public void onOverflow() {
+      if (ticks >= overflowWarnTick) {
+        overflowWarnTick = ticks + WARN_TICKS;
+        LOG.warn(
+            "the link to the MQTT broker {} has stalled, and the broker may have dropped messages;"
+                + " devices that were due get one more interval",
+            settings.url());
+      }
+      onMissed();
+      // A device sends its last will, or says that it is back, only once.
+      Objects.requireNonNull(connection)
+          .resubscribe(settings.willTopics().stream().map(TopicPattern::filter).toList());
     }
 
     @Override
