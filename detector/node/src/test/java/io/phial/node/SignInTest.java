@@ -29,6 +29,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two real nodes with access control, and a provider that follows the code flow with PKCE. */
 @Timeout(300)
@@ -42,6 +44,7 @@ class SignInTest {
   private final AtomicInteger renewals = new AtomicInteger();
   private volatile String challenge = "";
   private volatile boolean isUserDisabled;
+  private volatile boolean hasOpaqueAccessTokens;
   private String provider = "";
 
   @TempDir private Path dir;
@@ -77,7 +80,9 @@ class SignInTest {
             "token_endpoint",
             provider + "/token",
             "authorization_endpoint",
-            provider + "/login");
+            provider + "/login",
+            "scopes_supported",
+            List.of("openid", "profile", "email", "offline_access"));
     if (request.path().equals("/keys")) {
       answer = new JsonObject(ISSUER.jwks());
     } else if (request.path().equals("/token")) {
@@ -89,7 +94,10 @@ class SignInTest {
       renewals.addAndGet(isRenewal ? 1 : 0);
       if (isRenewal ? isUserDisabled : !proof.equals(challenge)) {
         request.response().setStatusCode(400);
-        answer = JsonObject.of("error", "invalid_grant", "error_description", "no");
+        answer = JsonObject.of("error", hasOpaqueAccessTokens ? "invalid_request" : "invalid_grant", "error_description", "no");
+      } else if (hasOpaqueAccessTokens) {
+        String id = token(List.of(), false, 8_000);
+        answer = JsonObject.of("access_token", "opaque", "id_token", id, "refresh_token", "again");
       } else {
         answer =
             JsonObject.of("access_token", token(List.of(), false, 8_000), "refresh_token", "again");
@@ -219,13 +227,16 @@ class SignInTest {
     until("a sign-in", () -> send(node, callback, "cookie", flow).statusCode() == 302);
   }
 
-  @Test
-  void shouldSignInAtTheProviderAcrossNodesAndLastUntilThatEndsIt() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldSignInAtTheProviderAcrossNodesAndLastUntilThatEndsIt(boolean isOpaque) throws Exception {
+    hasOpaqueAccessTokens = isOpaque;
     PhialNode n1 = start(1);
     PhialNode n2 = start(2);
     var begun = send(n1, "GET /sign-in", "accept", "text/html");
     String location = begun.headers().firstValue("location").orElseThrow();
     String flow = cookieOf(begun, "phial-flow");
+    assertThat(parameter(location, "scope")).isEqualTo("openid profile offline_access");
     assertThat(parameter(location, "redirect_uri"))
         .isEqualTo("https://example.com/phial/signed-in");
     String callback = "GET /signed-in?code=c&state=" + parameter(location, "state");

@@ -31,14 +31,16 @@ import io.vertx.ext.web.handler.OAuth2AuthHandler;
 import io.vertx.ext.web.impl.RoutingContextInternal;
 import io.vertx.ext.web.sstore.impl.SharedDataSessionImpl;
 import java.io.IOException;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Signs a browser in at an OpenID provider, with the authorization code flow and PKCE (RFC 7636) of
- * vertx-web. The access token that it gets is checked like any other. Confined to the API's event
+ * vertx-web. The tokens that it gets are checked like any other. Confined to the API's event
  * loop.
  */
 final class OpenIdProvider {
@@ -49,11 +51,15 @@ final class OpenIdProvider {
   private static final int TIMEOUT_MILLIS = 5_000;
   private static final int RETRY_MILLIS = 2_000;
 
-  /** An answer of the provider. The refresh token may be empty. */
-  record Tokens(String access, String refresh) {
+  /** Dex calls an expired or revoked refresh token an invalid request. */
+  private static final Pattern ENDED = Pattern.compile("invalid_grant|invalid_request");
+
+  /** An answer of the provider. The ID token and the refresh token may be empty. */
+  record Tokens(String access, String id, String refresh) {
     static Tokens of(User user) {
       return new Tokens(
           TokenClaims.text(user.principal(), "access_token"),
+          TokenClaims.text(user.principal(), "id_token"),
           TokenClaims.text(user.principal(), "refresh_token"));
     }
 
@@ -63,11 +69,13 @@ final class OpenIdProvider {
     }
   }
 
+  private record Discovered(OAuth2Options options, List<String> scopes) {}
+
   private record Client(OAuth2Auth oauth, Router router) {}
 
   private final Vertx vertx;
   private final NodeConfig config;
-  private final BiFunction<String, String, Future<Cookie>> openSession;
+  private final Function<Tokens, Future<Cookie>> openSession;
 
   // Anybody can invent a code, so the renewals of signed-in people wait apart.
   private final FairQueue exchanges = new FairQueue("sign-ins", 4, 64);
@@ -79,9 +87,9 @@ final class OpenIdProvider {
   private @Nullable OutboundHttp http;
   private @Nullable Future<Client> client;
 
-  /** Takes what turns an access token and a refresh token into the cookie of a session. */
+  /** Takes what turns the tokens into the cookie of a session. */
   OpenIdProvider(
-      Vertx vertx, NodeConfig config, BiFunction<String, String, Future<Cookie>> openSession) {
+      Vertx vertx, NodeConfig config, Function<Tokens, Future<Cookie>> openSession) {
     this.vertx = vertx;
     this.config = config;
     this.openSession = openSession;
@@ -131,7 +139,7 @@ final class OpenIdProvider {
         .map(Tokens::of)
         .recover(cause ->
             Future.failedFuture(
-                String.valueOf(cause.getMessage()).contains("invalid_grant")
+                ENDED.matcher(String.valueOf(cause.getMessage())).find()
                     ? new AuthenticationException("the provider has ended the sign-in")
                     : new AuthenticationException(
                         "the provider does not renew the sign-in: " + Outbound.describe(cause),
@@ -146,7 +154,7 @@ final class OpenIdProvider {
     return client;
   }
 
-  private OAuth2Options discover() throws IOException {
+  private Discovered discover() throws IOException {
     if (http == null) {
       http = new OutboundHttp(vertx, new HttpClientOptions().setConnectTimeout(TIMEOUT_MILLIS));
     }
@@ -157,17 +165,20 @@ final class OpenIdProvider {
       throw new IOException("its token_endpoint must be an https URL");
     }
     Secret secret = config.readSignInSecret();
-    return new OAuth2Options()
+    var options = new OAuth2Options()
         .setClientId(config.get(Settings.AUTH_SIGN_IN_CLIENT))
         .setClientSecret(secret.isEmpty() ? null : secret.text())
         .setAuthorizationPath(TokenClaims.text(document, "authorization_endpoint"))
         .setTokenPath(tokenUrl)
         .setHttpClientOptions(Outbound.of(vertx).optionsFor(Url.parse(tokenUrl), TIMEOUT_MILLIS));
+    List<String> configured = config.get(Settings.AUTH_SIGN_IN_SCOPES);
+    return new Discovered(
+        options, SignInScopes.of(configured, config.auth().rightsClaims(), document));
   }
 
-  private Client create(OAuth2Options options) {
+  private Client create(Discovered provider) {
     OAuth2Auth oauth =
-        new OAuth2AuthProviderImpl(vertx, options) {
+        new OAuth2AuthProviderImpl(vertx, provider.options) {
           // The handler redirects as soon as this completes, so the session must exist by then.
           @Override
           public Future<User> authenticate(Credentials code) {
@@ -177,12 +188,9 @@ final class OpenIdProvider {
                     SourceAddress.of(request.remoteAddress().hostAddress()),
                     () -> !request.response().closed(),
                     () -> super.authenticate(code))
-                .compose(user -> {
-                  Tokens tokens = Tokens.of(user);
-                  return openSession
-                      .apply(tokens.access, tokens.refresh)
-                      .map(cookie -> User.create(new JsonObject().put("cookie", cookie)));
-                });
+                .map(Tokens::of)
+                .compose(openSession)
+                .map(cookie -> User.create(new JsonObject().put("cookie", cookie)));
           }
         };
     Router router = Router.router(vertx);
@@ -197,7 +205,7 @@ final class OpenIdProvider {
             OAuth2AuthHandler.create(vertx, oauth, config.publicUrl() + CALLBACK)
                 .setupCallback(callback)
                 .pkceVerifierLength(64)
-                .withScope("openid"));
+                .withScopes(provider.scopes));
     return new Client(oauth, router);
   }
 

@@ -45,7 +45,7 @@ public final class SignIn {
     provider =
         config.get(Settings.AUTH_SIGN_IN_CLIENT).isEmpty()
             ? null
-            : new OpenIdProvider(vertx, config, this::open);
+            : new OpenIdProvider(vertx, config, tokens -> usable(tokens, "sign-in").compose(token -> open(token, tokens.refresh())));
   }
 
   /** Returns where a browser signs in with the provider, or null if there is none. */
@@ -82,6 +82,34 @@ public final class SignIn {
     return open(token, "")
         .onSuccess(cookie -> request.response().addCookie(cookie.setSecure(isSecure)))
         .mapEmpty();
+  }
+
+  /**
+   * Returns the access token if it is valid here, or else the ID token. An access token may be for
+   * the provider's own API, as at Microsoft Entra. Both must pass the same checks.
+   */
+  private Future<String> usable(OpenIdProvider.Tokens tokens, String host) {
+    return access
+        .authenticate(tokens.access(), null, host)
+        .map(tokens.access())
+        .recover(first ->
+            tokens.id().isEmpty() || !isFinal(first)
+                ? Future.failedFuture(first)
+                : access
+                    .authenticate(tokens.id(), null, host)
+                    .map(tokens.id())
+                    .recover(second -> Future.failedFuture(ofBoth(first, second))));
+  }
+
+  private static Throwable ofBoth(Throwable ofAccess, Throwable ofId) {
+    return isFinal(ofId)
+        ? new AuthenticationException(
+            "access token: " + ofAccess.getMessage() + "; ID token: " + ofId.getMessage())
+        : ofId;
+  }
+
+  private static boolean isFinal(Throwable cause) {
+    return cause instanceof AuthenticationException refusal && refusal.retryAfterMillis() == 0;
   }
 
   private Future<Cookie> open(String token, String refreshToken) {
@@ -165,16 +193,20 @@ public final class SignIn {
     Future<Rights> renewed =
         issuer
             .refresh(session.refreshToken(), host)
-            .compose(tokens -> {
-              sessions.renew(
-                  cookie,
-                  new Session(
-                      tokens.access(),
-                      tokens.refresh().isEmpty() ? session.refreshToken() : tokens.refresh(),
-                      session.firstId(),
-                      session.endMillis()));
-              return access.authenticate(tokens.access(), null, host);
-            });
+            .compose(tokens ->
+                usable(tokens, host)
+                    // The old refresh token may be used up, so the new one is kept in any case.
+                    .andThen(token ->
+                        sessions.renew(
+                            cookie,
+                            new Session(
+                                token.succeeded() ? token.result() : tokens.access(),
+                                tokens.refresh().isEmpty()
+                                    ? session.refreshToken()
+                                    : tokens.refresh(),
+                                session.firstId(),
+                                session.endMillis()))))
+            .compose(token -> access.authenticate(token, null, host));
     renewals.put(cookie, renewed);
     // Keeping the outcome for a moment limits the calls to the provider.
     renewed.onComplete(done ->

@@ -282,6 +282,12 @@ public final class Settings {
               "OAuth client id of the dashboard at the first of `auth.issuers`. It adds a "
                   + "sign-in button, and needs `http.public-url`. Register that URL plus "
                   + "`/signed-in` as the redirect URI.");
+  public static final Setting<List<String>> AUTH_SIGN_IN_SCOPES =
+      option("auth.sign-in-scopes", ValueTypes.scopes(16), "")
+          .help(
+              "Scopes that the dashboard asks for, besides `openid`. Empty: `profile` and"
+                  + " `offline_access` if the provider lists them, and likewise `groups` if it is in"
+                  + " `auth.rights-claims`. Keycloak needs none.");
   static final Setting<String> AUTH_SIGN_IN_SECRET_FILE =
       option("auth.sign-in-secret-file", ValueTypes.path(), "")
           .help("File with the secret of that client. Empty: it is a public client.");

@@ -279,6 +279,14 @@ final class ValueTypes {
         all -> String.join("", all).matches("\\P{Cntrl}+"));
   }
 
+  /** See RFC 6749, section 3.3. */
+  static ValueType<List<String>> scopes(int max) {
+    return list(
+        max,
+        "scopes, separated by commas",
+        all -> all.stream().allMatch(one -> one.matches("[!#-\\[\\]-~]+")));
+  }
+
   static ValueType<List<String>> serviceAccounts(int max) {
     return list(
         max,
