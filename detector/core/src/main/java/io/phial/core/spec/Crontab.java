@@ -87,6 +87,7 @@ final class Crontab implements RunTimes, ClockPattern {
     try {
       return field.bits(words[field.ordinal()], ambiguities::add);
     } catch (IllegalArgumentException e) {
+      requireUnambiguous(); // It comes first, and may be the cause.
       throw refusal(String.valueOf(e.getMessage()));
     }
   }
