@@ -181,7 +181,8 @@ class BrokerConnectorTest {
   void shouldWatchIdsOfSeveralLevelsAndLeaveOutSharedTopics() throws Exception {
     broker("allow_anonymous true");
     PhialNode node = zigbeeNode();
-    for (String topic : List.of("bridge/request/restart", "door/set", "hall/lamp/set/state", "door/get")) {
+    for (String topic :
+        List.of("bridge/request/restart", "door/set", "hall/lamp/set/state", "door/get")) {
       publish("zigbee2mqtt/" + topic + " -m 1");
     }
     availability("kitchen/light", "online");
@@ -233,11 +234,14 @@ class BrokerConnectorTest {
       until("four more pings", () -> link.bytesSentInStall() >= 8);
       link.resume();
 
-      until("the retained state", () -> metric(node, "phial_broker_left_out_total{reason=\"retained\"}") > 0);
+      until(
+          "the retained state",
+          () -> metric(node, "phial_broker_left_out_total{reason=\"retained\"}") > 0);
       publish("tele/plug/STATE -m 1");
       untilLast(node, "plug", "ALIVE");
       untilLast(node, "gas", "DEAD");
-      assertThat(json(node, "/v1/clients/gas").get("reason").asText()).contains("messages were lost");
+      assertThat(json(node, "/v1/clients/gas").get("reason").asText())
+          .contains("messages were lost");
     }
   }
 

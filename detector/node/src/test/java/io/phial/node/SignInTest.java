@@ -94,7 +94,12 @@ class SignInTest {
       renewals.addAndGet(isRenewal ? 1 : 0);
       if (isRenewal ? isUserDisabled : !proof.equals(challenge)) {
         request.response().setStatusCode(400);
-        answer = JsonObject.of("error", hasOpaqueAccessTokens ? "invalid_request" : "invalid_grant", "error_description", "no");
+        answer =
+            JsonObject.of(
+                "error",
+                hasOpaqueAccessTokens ? "invalid_request" : "invalid_grant",
+                "error_description",
+                "no");
       } else if (hasOpaqueAccessTokens) {
         String id = token(List.of(), false, 8_000);
         answer = JsonObject.of("access_token", "opaque", "id_token", id, "refresh_token", "again");
@@ -229,7 +234,8 @@ class SignInTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void shouldSignInAtTheProviderAcrossNodesAndLastUntilThatEndsIt(boolean isOpaque) throws Exception {
+  void shouldSignInAtTheProviderAcrossNodesAndLastUntilThatEndsIt(boolean isOpaque)
+      throws Exception {
     hasOpaqueAccessTokens = isOpaque;
     PhialNode n1 = start(1);
     PhialNode n2 = start(2);

@@ -42,7 +42,8 @@ class CronAgreementTest {
         assertThat(theirs).isNotEmpty();
         assertThat(
                 IntStream.range(0, EXPRESSIONS)
-                    .filter(i -> theirs.contains(i) != (ours.get(i).nextMillis(millis - 1) == millis))
+                    .filter(
+                        i -> theirs.contains(i) != (ours.get(i).nextMillis(millis - 1) == millis))
                     .mapToObj(expressions::get))
             .as("expressions that differ at %s", step.time)
             .isEmpty();

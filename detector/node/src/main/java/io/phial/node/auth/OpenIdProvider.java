@@ -40,8 +40,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Signs a browser in at an OpenID provider, with the authorization code flow and PKCE (RFC 7636) of
- * vertx-web. The tokens that it gets are checked like any other. Confined to the API's event
- * loop.
+ * vertx-web. The tokens that it gets are checked like any other. Confined to the API's event loop.
  */
 final class OpenIdProvider {
   private static final String START = "/sign-in";
@@ -88,8 +87,7 @@ final class OpenIdProvider {
   private @Nullable Future<Client> client;
 
   /** Takes what turns the tokens into the cookie of a session. */
-  OpenIdProvider(
-      Vertx vertx, NodeConfig config, Function<Tokens, Future<Cookie>> openSession) {
+  OpenIdProvider(Vertx vertx, NodeConfig config, Function<Tokens, Future<Cookie>> openSession) {
     this.vertx = vertx;
     this.config = config;
     this.openSession = openSession;
@@ -165,12 +163,14 @@ final class OpenIdProvider {
       throw new IOException("its token_endpoint must be an https URL");
     }
     Secret secret = config.readSignInSecret();
-    var options = new OAuth2Options()
-        .setClientId(config.get(Settings.AUTH_SIGN_IN_CLIENT))
-        .setClientSecret(secret.isEmpty() ? null : secret.text())
-        .setAuthorizationPath(TokenClaims.text(document, "authorization_endpoint"))
-        .setTokenPath(tokenUrl)
-        .setHttpClientOptions(Outbound.of(vertx).optionsFor(Url.parse(tokenUrl), TIMEOUT_MILLIS));
+    var options =
+        new OAuth2Options()
+            .setClientId(config.get(Settings.AUTH_SIGN_IN_CLIENT))
+            .setClientSecret(secret.isEmpty() ? null : secret.text())
+            .setAuthorizationPath(TokenClaims.text(document, "authorization_endpoint"))
+            .setTokenPath(tokenUrl)
+            .setHttpClientOptions(
+                Outbound.of(vertx).optionsFor(Url.parse(tokenUrl), TIMEOUT_MILLIS));
     List<String> configured = config.get(Settings.AUTH_SIGN_IN_SCOPES);
     return new Discovered(
         options, SignInScopes.of(configured, config.auth().rightsClaims(), document));

@@ -45,7 +45,11 @@ public final class SignIn {
     provider =
         config.get(Settings.AUTH_SIGN_IN_CLIENT).isEmpty()
             ? null
-            : new OpenIdProvider(vertx, config, tokens -> usable(tokens, "sign-in").compose(token -> open(token, tokens.refresh())));
+            : new OpenIdProvider(
+                vertx,
+                config,
+                tokens ->
+                    usable(tokens, "sign-in").compose(token -> open(token, tokens.refresh())));
   }
 
   /** Returns where a browser signs in with the provider, or null if there is none. */

@@ -169,11 +169,12 @@ public final class BeatUrlParameters {
               .profiled(client, traits, false)
               .withSchedule(
                   new Schedule(
-                      parameters.getOrDefault("cron", ""),
-                      parameters.getOrDefault("tz", ""),
-                      client.intervalNanos(),
-                      traits.graceMillis() * 1_000_000,
-                      millis("max-run", parameters.get("max-run"), "31d") * 1_000_000).unambiguous());
+                          parameters.getOrDefault("cron", ""),
+                          parameters.getOrDefault("tz", ""),
+                          client.intervalNanos(),
+                          traits.graceMillis() * 1_000_000,
+                          millis("max-run", parameters.get("max-run"), "31d") * 1_000_000)
+                      .unambiguous());
     } catch (IllegalArgumentException e) {
       throw new InvalidParameterException(String.valueOf(e.getMessage()));
     }

@@ -57,9 +57,7 @@ record ConnectOutcome(
    * @param negotiation null if the client is rejected
    */
   record Outcome(
-      MqttConnectReturnCode code,
-      MqttProperties properties,
-      @Nullable ConnectOutcome negotiation) {
+      MqttConnectReturnCode code, MqttProperties properties, @Nullable ConnectOutcome negotiation) {
     /** Says for the log why the client with this id is rejected. */
     String reason(String id) {
       return switch (code) {
