@@ -64,11 +64,11 @@ final class Crontab implements RunTimes, ClockPattern {
     String text = NICKNAMES.getOrDefault(expression, expression).toLowerCase(Locale.ROOT);
     String[] words = BLANKS.split(text, -1);
     require(words.length == 5, BOUND);
-    minutes = bits(CrontabField.MINUTE, words);
-    hours = bits(CrontabField.HOUR, words);
-    days = bits(CrontabField.DAY, words);
-    months = bits(CrontabField.MONTH, words);
-    long week = bits(CrontabField.WEEKDAY, words);
+    minutes = bits(CrontabField.MINUTE, words[0]);
+    hours = bits(CrontabField.HOUR, words[1]);
+    days = bits(CrontabField.DAY, words[2]);
+    months = bits(CrontabField.MONTH, words[3]);
+    long week = bits(CrontabField.WEEKDAY, words[4]);
     weekdays = week | (week & 1) << 7;
     isFixedTime = !isStar(words[0]) && !isStar(words[1]);
     isEitherDay = !isStar(words[2]) && !isStar(words[4]);
@@ -83,9 +83,9 @@ final class Crontab implements RunTimes, ClockPattern {
     return field.startsWith("*") || field.startsWith("?");
   }
 
-  private long bits(CrontabField field, String[] words) {
+  private long bits(CrontabField field, String word) {
     try {
-      return field.bits(words[field.ordinal()], ambiguities::add);
+      return field.bits(word, ambiguities::add);
     } catch (IllegalArgumentException e) {
       requireUnambiguous(); // It comes first, and may be the cause.
       throw refusal(String.valueOf(e.getMessage()));

@@ -10,7 +10,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The syntax of each field of a cron expression, in their order. */
+/** The syntax of each field of a cron expression. */
 enum CrontabField {
   MINUTE("minute", 0, 59),
   HOUR("hour", 0, 23),
