@@ -92,7 +92,7 @@ final class ExpectCommand extends QueryCommand {
   @Option(
       names = "--url",
       paramLabel = "URL",
-      description = "Probe this https://, http://, tcp:// or grpc:// address.")
+      description = "Probe this https://, http://, tcp://, grpc:// or grpcs:// address.")
   private String url = "";
 
   @Option(

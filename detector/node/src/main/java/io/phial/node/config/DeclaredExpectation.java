@@ -60,7 +60,7 @@ public record DeclaredExpectation(
                   "url",
                   Field.Type.URL,
                   "https://www.example.com/",
-                  "Makes it a probe, which calls this https, http, tcp or grpc address."),
+                  "Makes it a probe, which calls this https, http, tcp, grpc or grpcs address."),
               new Field(
                   "interval",
                   Field.Type.DURATION,

@@ -49,7 +49,7 @@ public record ProbeTarget(
   private static final int URL_CHARS_MAX = 1_024;
   private static final int TEXT_CHARS_MAX = 128;
   private static final String URL_RULE =
-      "url must be http://HOST, https://HOST, tcp://HOST:PORT or grpc://HOST:PORT, without a user or a fragment";
+      "url must be http://HOST, https://HOST, tcp://HOST:PORT, grpc://HOST:PORT or grpcs://HOST:PORT, without a user or a fragment";
 
   /** The probe protocol, with the schemes of its URLs. */
   public enum Kind {
@@ -58,7 +58,7 @@ public record ProbeTarget(
     /** Succeeds if the target accepts a connection and does not close it at once. */
     TCP("tcp"),
     /** Succeeds if the health check returns SERVING. */
-    GRPC("grpc");
+    GRPC("grpc", "grpcs");
 
     @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
     private final List<String> schemes;

@@ -93,9 +93,9 @@ public record Url(URI uri, String host, int port, Secret authorization) {
     return "http".equals(uri.getScheme()) || "https".equals(uri.getScheme());
   }
 
-  /** Returns whether the scheme is https. */
+  /** Returns whether the scheme is https or grpcs. */
   public boolean isTls() {
-    return "https".equals(uri.getScheme());
+    return "https".equals(uri.getScheme()) || "grpcs".equals(uri.getScheme());
   }
 
   /** Returns the host without the brackets of IPv6. */

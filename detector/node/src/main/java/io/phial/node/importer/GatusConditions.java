@@ -83,7 +83,9 @@ final class GatusConditions {
         }
         yield isHttp()
             ? addBody(condition, subject.equals("[BODY]"), value)
-            : scheme.equals("grpc") && subject.equals("[BODY].status") && value.equals("SERVING");
+            : scheme.startsWith("grpc")
+                && subject.equals("[BODY].status")
+                && value.equals("SERVING");
       }
     };
   }

@@ -43,8 +43,8 @@ final class GatusProbe {
     String address = url.group(3);
     switch (scheme) {
       case "http", "https" -> readHttp(draft, endpoint, scheme, url);
-      case "tcp", "grpc" -> draft.options.put("url", scheme + "://" + address);
-      case "tls", "starttls", "grpcs" -> onlyConnects(draft, scheme, address, "");
+      case "tcp", "grpc", "grpcs" -> draft.options.put("url", scheme + "://" + address);
+      case "tls", "starttls" -> onlyConnects(draft, scheme, address, "");
       case "ssh" -> onlyConnects(draft, scheme, address, ":22");
       case "ws" -> onlyConnects(draft, scheme, address, ":80");
       case "wss" -> onlyConnects(draft, scheme, address, ":443");
@@ -57,7 +57,7 @@ final class GatusProbe {
     var conditions = new GatusConditions(draft, scheme);
     endpoint.get("conditions").items().forEach(condition -> conditions.add(condition.text()));
     conditions.finish(GatusValues.truth(client, "ignore-redirect", false));
-    readClient(draft, client, scheme.startsWith("http"));
+    readClient(draft, client, scheme);
     readTimes(
         draft, endpoint, conditions.limit(GatusValues.duration(client, "timeout", USUAL_TIMEOUT)));
   }
@@ -120,7 +120,8 @@ final class GatusProbe {
     }
   }
 
-  private static void readClient(Draft draft, ForeignYaml client, boolean isHttp) {
+  private static void readClient(Draft draft, ForeignYaml client, String scheme) {
+    boolean isHttp = scheme.startsWith("http");
     client
         .pairs()
         .forEach((key, value) -> {
@@ -134,7 +135,7 @@ final class GatusProbe {
               }
             }
             case "insecure" -> {
-              if (isHttp && GatusValues.truth(client, key, false)) {
+              if ((isHttp || scheme.equals("grpcs")) && GatusValues.truth(client, key, false)) {
                 draft.note(
                     "Phial always verifies certificates; add this one's CA to outbound.ca-file");
               }

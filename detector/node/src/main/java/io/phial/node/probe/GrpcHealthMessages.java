@@ -19,7 +19,10 @@ final class GrpcHealthMessages {
 
   private static final int SERVICE_FIELD = 1;
   private static final int STATUS_FIELD = 1;
-  private static final long SERVING = 1;
+
+  /** {@code ServingStatus}, by number. */
+  private static final List<String> STATUSES =
+      List.of("UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN");
 
   private GrpcHealthMessages() {}
 
@@ -40,10 +43,11 @@ final class GrpcHealthMessages {
     return Buffer.buffer(name.toByteString(SERVICE_FIELD).toByteArray());
   }
 
-  /** Returns whether a {@code HealthCheckResponse} has the status SERVING. */
-  static boolean isServing(Buffer response) throws InvalidProtocolBufferException {
+  /** Returns the name of the status in a {@code HealthCheckResponse}, or else its number. */
+  static String status(Buffer response) throws InvalidProtocolBufferException {
     List<Long> values =
         UnknownFieldSet.parseFrom(response.getBytes()).getField(STATUS_FIELD).getVarintList();
-    return !values.isEmpty() && values.get(values.size() - 1) == SERVING;
+    long number = values.isEmpty() ? 0 : values.getLast();
+    return number >= 0 && number < STATUSES.size() ? STATUSES.get((int) number) : "" + number;
   }
 }

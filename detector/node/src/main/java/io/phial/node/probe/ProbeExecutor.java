@@ -90,10 +90,7 @@ public final class ProbeExecutor {
           case HTTP -> visit::load;
           case TCP -> () -> dialer.connect(target.url()).compose(open -> staysOpen(open, target));
           case GRPC ->
-              () ->
-                  dialer
-                      .connect(target.url())
-                      .compose(open -> GrpcHealthClient.check(open, target));
+              () -> GrpcHealthClient.call(target, dialer, Outbound.of(vertx), onCertificate);
         };
     Promise<Void> end = Promise.promise();
     var deadline =

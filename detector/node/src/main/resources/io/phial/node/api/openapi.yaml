@@ -232,7 +232,7 @@ paths:
         - &expect-url
           name: url
           in: query
-          description: The address to probe. It begins with https, http, tcp or grpc. Readers see its query as `******`. Send that mask to keep the query while the scheme, host and port stay.
+          description: The address to probe. It begins with https, http, tcp, grpc or grpcs. Readers see its query as `******`. Send that mask to keep the query while the scheme, host and port stay.
           schema: {type: string}
         - &expect-timeout
           name: timeout

@@ -29,16 +29,17 @@ class GrpcHealthMessagesTest {
   }
 
   @Property
-  void shouldAcceptOnlyServing(@ForAll @IntRange(max = 300) int status) throws Exception {
-    assertThat(GrpcHealthMessages.isServing(Buffer.buffer(response(status))))
-        .isEqualTo(status == ServingStatus.SERVING_VALUE);
+  void shouldNameTheStatusAsGrpcJavaDoes(@ForAll @IntRange(max = 300) int status) throws Exception {
+    ServingStatus known = ServingStatus.forNumber(status);
+    assertThat(GrpcHealthMessages.status(Buffer.buffer(response(status))))
+        .isEqualTo(known == null ? "" + status : known.name());
   }
 
   @Property(tries = 20_000)
   void shouldReadAResponseOrRefuseIt(@ForAll long seed) {
     Fuzz.check(
         new Fuzz(seed).bytes(List.of(response(ServingStatus.SERVING_VALUE))),
-        bytes -> GrpcHealthMessages.isServing(Buffer.buffer(bytes)),
+        bytes -> GrpcHealthMessages.status(Buffer.buffer(bytes)),
         InvalidProtocolBufferException.class);
   }
 }
