@@ -77,6 +77,7 @@
     <sqlite-jdbc.version>3.55.0.0</sqlite-jdbc.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <fastcsv.version>4.4.1</fastcsv.version>
+    <httpcore.version>5.5.1</httpcore.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <xz.version>1.13</xz.version>
     <micrometer.version>1.18.1</micrometer.version>

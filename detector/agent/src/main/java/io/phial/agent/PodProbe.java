@@ -29,6 +29,11 @@ record PodProbe(String host, boolean isTls, List<String> headers, Duration delay
   /** The longest timeout of any check. */
   static final int TIMEOUT_SECONDS_MAX = 30;
 
+  /** Returns the host that the check calls. */
+  String calledHost() {
+    return host.isEmpty() ? "localhost" : host;
+  }
+
   /** Fills in the check, its timeout and the start limit, unless annotations have given them. */
   static PodProbe complete(
       Map<AgentOption, String> texts, Map<String, String> environment, List<String> problems) {
