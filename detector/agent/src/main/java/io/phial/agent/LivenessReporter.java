@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
  * a failure. {@link FailedCheckReporter} reports on a program that does not run.
  *
  * <p>An exit is clean if the program ({@link #leave}) or its supervisor ({@link #ending}) announced
- * it, or if the supervisor does so shortly afterwards, as the kubelet does when a Job ends. Call
- * {@link #look} and {@link #glance} from one thread; the other methods are thread-safe. They may
- * block while a final message is sent, but never wait for a check.
+ * it, or if the supervisor does so shortly afterwards, as the kubelet does when a Job ends. It is
+ * never clean if the exit status shows a failure. Call {@link #look} and {@link #glance} from one
+ * thread; the other methods are thread-safe. They may block while a final message is sent, but
+ * never wait for a check.
  */
 final class LivenessReporter {
   /** The state of the program. */
@@ -152,7 +153,7 @@ final class LivenessReporter {
   void glance() {
     for (ProgramWatch watch : watches) {
       WatchResult seen = watch.glance();
-      if (seen.is(State.GONE)) {
+      if (seen.is(State.GONE) || seen.is(State.CRASHED)) {
         take(seen, 0);
       }
     }
@@ -179,11 +180,18 @@ final class LivenessReporter {
       case SILENT -> 1;
       case ABSENT -> 2;
       case GONE -> 3;
+      case CRASHED -> 4;
     };
   }
 
   private synchronized void take(WatchResult seen, long seenBirth) {
     if (stopped) {
+      return;
+    }
+    if (seen.is(State.CRASHED) && sender != null) {
+      exit = null;
+      end(false, seen.detail());
+      move(Phase.GONE, seen);
       return;
     }
     settleExit((seenBirth != 0 && seenBirth != birth) || seen.is(State.ALIVE));
@@ -201,7 +209,7 @@ final class LivenessReporter {
         }
       }
       case SILENT, ABSENT -> silent(seen);
-      case GONE -> gone(seen);
+      case GONE, CRASHED -> gone(seen);
     }
   }
 

@@ -8,20 +8,23 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Watches a process in the same PID namespace through {@code /proc}; see proc(5), "stat", fields 3
- * (state), 5 (group), 9 (flags) and 22 (start time). Picks the oldest process with the given name,
- * and uses its start time to detect PID reuse. When that process exits, the watch follows a
- * successor that was already running.
+ * (state), 5 (group), 9 (flags), 22 (start time) and 52 (exit code). Picks the oldest process with
+ * the given name, and uses its start time to detect PID reuse. When that process exits, the watch
+ * follows a successor that was already running.
  */
 final class ProcessWatch implements ProgramWatch {
   private static final int STATE = 0;
   private static final int GROUP = 2;
   private static final int FLAGS = 6;
   private static final int START_TIME = 19;
+  private static final int EXIT_CODE = 49;
+  private static final Set<Integer> STOP_SIGNALS = Set.of(2, 15);
   private static final long PF_FORKNOEXEC = 0x40;
   private static final long TICK_NANOS = 10_000_000;
   private static final WatchResult STILL_THERE = WatchResult.alive("has not exited", 0);
@@ -35,6 +38,8 @@ final class ProcessWatch implements ProgramWatch {
 
   /** The open stat file of {@link #seen}. It fails after the exit, even if the PID is reused. */
   private @Nullable RandomAccessFile statFile;
+
+  private ProcessExit exit = ProcessExit.UNKNOWN;
 
   /** Has room for the PID, the name and the state. */
   private final byte[] statStart = new byte[96];
@@ -92,6 +97,12 @@ final class ProcessWatch implements ProgramWatch {
 
   private void follow(@Nullable ProcessInfo next) {
     seen = next;
+    exit.close();
+    // The numbers in another directory are not those of this PID namespace.
+    exit =
+        next == null || !proc.equals(Path.of("/proc"))
+            ? ProcessExit.UNKNOWN
+            : ProcessExit.of(next.pid);
     try {
       if (statFile != null) {
         statFile.close();
@@ -119,16 +130,36 @@ final class ProcessWatch implements ProgramWatch {
             && !"ZX".contains(stat.get(STATE));
     if (!same) {
       ProcessInfo next = successorOf(known);
+      WatchResult end = next == null ? ended(known, stat) : null;
       follow(next);
-      return next == null
-          ? WatchResult.gone("process " + known.pid + " (" + name + ") is gone")
-          : judge(next);
+      return end != null ? end : check();
     }
     seenNanos = System.nanoTime();
     if ("Tt".contains(stat.get(STATE))) {
       return WatchResult.silent("process " + known.pid + " is stopped");
     }
     return WatchResult.alive("process " + known.pid, known.startTicks);
+  }
+
+  /** SIGINT and SIGTERM ask for a stop. Shells and Java then exit with 128 plus the signal. */
+  private WatchResult ended(ProcessInfo old, List<String> stat) {
+    String process = "process " + old.pid + " (" + name + ")";
+    int status = zombieStatus(old, stat);
+    status = status != 0 ? status : exit.status().orElse(0);
+    int signal = status & 0x7f;
+    int code = status >> 8;
+    if (status == 0 || STOP_SIGNALS.contains(signal) || STOP_SIGNALS.contains(code - 128)) {
+      return WatchResult.gone(process + " is gone");
+    }
+    return WatchResult.crashed(
+        process + (signal == 0 ? " exited with code " + code : " was killed by signal " + signal));
+  }
+
+  /** Returns 0 unless the process waits for its parent, and the agent has the right to trace it. */
+  private static int zombieStatus(ProcessInfo old, List<String> stat) {
+    return stat.size() > EXIT_CODE && stat.get(START_TIME).equals(Long.toString(old.startTicks))
+        ? Integer.parseInt(stat.get(EXIT_CODE))
+        : 0;
   }
 
   // Two kinds of process must not hide a crash: one that a supervisor started after the exit, and a
@@ -196,9 +227,7 @@ final class ProcessWatch implements ProgramWatch {
   private List<String> stat(long pid) {
     String text = read(pid, "stat");
     int end = text.lastIndexOf(')');
-    return end < 0
-        ? List.of()
-        : Arrays.asList(text.substring(end + 1).strip().split(" ", START_TIME + 2));
+    return end < 0 ? List.of() : Arrays.asList(text.substring(end + 1).strip().split(" ", -1));
   }
 
   private String read(long pid, String file) {

@@ -9,7 +9,7 @@ interface ProgramWatch {
   /**
    * Runs a quick check for an exit, many times a second.
    *
-   * @return GONE if the program is gone; any other result is ignored
+   * @return GONE or CRASHED if the program is gone; any other result is ignored
    */
   default WatchResult glance() {
     return WatchResult.silent("nothing new");

@@ -17,7 +17,9 @@ record WatchResult(State state, String detail, long birth) {
     /** The program may be running, but fails the check. */
     SILENT,
     /** The program was running and has exited. */
-    GONE
+    GONE,
+    /** As GONE, and its exit status shows a failure. */
+    CRASHED
   }
 
   static WatchResult absent(String detail) {
@@ -34,6 +36,10 @@ record WatchResult(State state, String detail, long birth) {
 
   static WatchResult gone(String detail) {
     return new WatchResult(State.GONE, detail, 0);
+  }
+
+  static WatchResult crashed(String detail) {
+    return new WatchResult(State.CRASHED, detail, 0);
   }
 
   boolean is(State other) {

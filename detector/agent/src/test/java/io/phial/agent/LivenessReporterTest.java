@@ -96,6 +96,20 @@ class LivenessReporterTest {
   }
 
   @Test
+  void shouldReportACrashAlthoughThePodIsEnding() {
+    process.next = WatchResult.alive("process 7", 1);
+    port.next = WatchResult.alive("port 80", 0);
+    reporter.look();
+    reporter.ending();
+    reporter.podEndsWhen(() -> true);
+
+    process.next = WatchResult.crashed("exited with code 3");
+    reporter.glance();
+
+    assertThat(said).endsWith("1 gone exited with code 3");
+  }
+
+  @Test
   void shouldAnswerProbesWhileAReportWaitsForTheCluster() {
     bothAlive(1);
     whileReporting =
