@@ -110,7 +110,7 @@ final class Agent implements AutoCloseable {
             .ageMax(OwnVerdictCache.FRESH)
             .groupsMax(GROUPS_MAX)
             .clientsMax(PEERS_MAX)
-            .connect(config.nodes().stream().map(NodeAddress::api).toList());
+            .connect(config.nodes());
     this.own = new OwnVerdictCache(peers, config);
     this.api = new LocalApi(config, reporter, peers, own).bind();
     try {
@@ -158,11 +158,7 @@ final class Agent implements AutoCloseable {
       Endpoint address = Endpoint.parse(config.address());
       builder.address(address.host(), address.port());
     }
-    return builder
-        .id(config.id())
-        .nodes(config.nodes().stream().map(NodeAddress::beats).toArray(String[]::new))
-        .transport(Transport.TCP)
-        .manual();
+    return builder.id(config.id()).nodes(config.nodes()).transport(Transport.TCP).manual();
   }
 
   private StatusHttpServer healthPort() throws IOException {

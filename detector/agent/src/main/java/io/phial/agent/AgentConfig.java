@@ -1,6 +1,9 @@
 package io.phial.agent;
 
+import io.phial.client.Phial;
 import io.phial.client.access.Credentials;
+import io.phial.client.access.GivenNodes;
+import io.phial.client.access.NodeList;
 import io.phial.common.AddressCharacterException;
 import io.phial.common.DurationText;
 import io.phial.common.Secret;
@@ -15,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,7 +60,7 @@ import org.jspecify.annotations.Nullable;
  * @param credentials the token and the trusted certificates
  */
 record AgentConfig(
-    List<NodeAddress> nodes,
+    GivenNodes nodes,
     String group,
     String name,
     String profile,
@@ -117,7 +121,8 @@ record AgentConfig(
   }
 
   /** Flags win over the environment, which wins over defaults. */
-  static AgentConfig load(List<String> flags, Map<String, String> environment) throws Refused {
+  static AgentConfig load(List<String> flags, Map<String, String> variables) throws Refused {
+    Map<String, String> environment = withCommonVariables(variables);
     List<String> problems = new ArrayList<>();
     Map<AgentOption, String> texts = texts(flags, environment, problems);
     PodProbe probe = PodProbe.NONE;
@@ -135,6 +140,17 @@ record AgentConfig(
       throw new Refused(problems, config);
     }
     return config;
+  }
+
+  /** Adds the nodes, token and CA file of the other commands, unless the agent has its own. */
+  private static Map<String, String> withCommonVariables(Map<String, String> given) {
+    Map<String, String> all = new HashMap<>(given);
+    all.putIfAbsent(AgentOption.NODES.environmentName(), given.getOrDefault("PHIAL_NODE", ""));
+    for (String name :
+        given.containsKey(TOKEN) ? List.of("CA_FILE") : List.of("CA_FILE", "TOKEN", "TOKEN_FILE")) {
+      all.putIfAbsent(AgentOption.PREFIX + name, given.getOrDefault("PHIAL_" + name, ""));
+    }
+    return all;
   }
 
   private static Map<AgentOption, String> texts(
@@ -193,13 +209,7 @@ record AgentConfig(
       Duration interval = duration(AgentOption.INTERVAL, "100ms", "1h");
       Credentials credentials = credentials(environment);
       return new AgentConfig(
-          of(
-              AgentOption.NODES,
-              text(AgentOption.NODES).contains("://")
-                  ? "a list of URLs with one path, or of tls://HOST:TLS-PORT:HTTPS-PORT"
-                  : "a list of URLs or of HOST[:TCP-PORT[:HTTP-PORT]]",
-              NodeAddress::parse,
-              List.of()),
+          nodes(),
           group,
           name,
           optional(AgentOption.PROFILE, "1 to 16 of a-z, 0-9 and -", ClientTraits::isProfile),
@@ -234,6 +244,19 @@ record AgentConfig(
           duration(AgentOption.POLL, "100ms", "1m"),
           environment.getOrDefault(PreStopHook.VARIABLE, ""),
           credentials);
+    }
+
+    private GivenNodes nodes() {
+      try {
+        GivenNodes nodes = GivenNodes.parse(text(AgentOption.NODES));
+        // Both refuse a list with and without TLS, in which a failover would drop the encryption.
+        var _ = NodeList.ofApis(nodes.apis());
+        var _ = Phial.builder().nodes(nodes);
+        return nodes;
+      } catch (IllegalArgumentException e) {
+        problems.add("--node " + String.valueOf(e.getMessage()).replaceFirst("^nodes ", ""));
+        return GivenNodes.NONE;
+      }
     }
 
     // The containers of a pod often have different users. Without a token, the agent has no right

@@ -1,9 +1,7 @@
 package io.phial.agent;
 
 import io.phial.client.NameCache;
-import io.phial.client.access.DaemonThreads;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -25,25 +23,8 @@ public final class AgentMain {
     // Keep stalled requests from blocking all others. This property, in seconds, is the only way to
     // set the JDK server's request timeout.
     System.setProperty("sun.net.httpserver.maxReqTime", "2");
-    if (Boolean.getBoolean("phial.agent.child")) {
-      endWithParent();
-    }
     int code = run(Arrays.asList(args), System.getenv(), System.out, System.err);
     System.exit(code);
-  }
-
-  /** Whoever kills {@code phial agent} means this process too. The parent holds its input open. */
-  private static void endWithParent() {
-    Runnable watch =
-        () -> {
-          try {
-            System.in.transferTo(OutputStream.nullOutputStream());
-          } catch (IOException e) {
-            // A broken pipe says the same as its end.
-          }
-          Runtime.getRuntime().halt(FAILED);
-        };
-    DaemonThreads.start("phial-agent-parent", watch);
   }
 
   static int run(

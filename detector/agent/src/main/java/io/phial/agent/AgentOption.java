@@ -10,19 +10,19 @@ import java.util.Locale;
 enum AgentOption {
   NODES(
       "",
-      "Comma-separated nodes, as URLs such as https://example.com/phial, or as"
-          + " HOST[:TCP-PORT[:HTTP-PORT]]. The ports default to 7070 and 8080. With TCP, a crash is"
+      "Comma-separated nodes, as URLs such as https://example.com/phial, as HOST[:PORT], or as"
+          + " HOST:TCP-PORT:HTTP-PORT. The ports default to 7070 and 8080. With TCP, a crash is"
           + " known at once. For TLS on it, give every node as tls://HOST:TLS-PORT:HTTPS-PORT."
-          + " All addresses of a host name are used. Required."),
+          + " All addresses of a host name are used. Required, unless PHIAL_NODE is set."),
   TOKEN_FILE(
       "",
       "File with the access token. It is read again for each connection and request."
-          + " Default: the token in PHIAL_AGENT_TOKEN, or none."),
+          + " Default: the token in PHIAL_AGENT_TOKEN, or else PHIAL_TOKEN_FILE or PHIAL_TOKEN."),
   TOKEN_COMMAND(
       "",
       "Program that prints an access token, instead of --token-file. It runs without arguments,"
           + " before the token expires and at least once a minute."),
-  CA_FILE("", "PEM certificates to trust for TLS. Default: Java's own."),
+  CA_FILE("", "PEM certificates to trust for TLS. Default: PHIAL_CA_FILE, or Java's own."),
   NAME("", "Name of the program, such as the pod name. Default: the host name."),
   GROUP("", "Peer group, such as namespace/app. The client id is GROUP/NAME, or just NAME."),
   PROFILE(

@@ -29,7 +29,7 @@ final class EjectionRequests implements EjectionLease.Nodes {
     NodeApi node = preferred;
     preferred = null;
     if (node == null) {
-      NodeList nodes = NodeList.ofApis(config.nodes().stream().map(NodeAddress::api).toList());
+      NodeList nodes = config.nodes().findApis();
       node =
           NodeApi.resolve(nodes, config.credentials()).stream()
               .findFirst()

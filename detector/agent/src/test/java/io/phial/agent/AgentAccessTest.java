@@ -25,12 +25,9 @@ class AgentAccessTest {
 
   @Test
   void shouldUseTlsForBothPortsOfAllNodes() {
-    NodeAddress node = NodeAddress.parse("tls://a:1:2").get(0);
-    assertThat(node.beats()).isEqualTo("tls://a:1");
-    assertThat(node.api()).isEqualTo("https://a:2");
-    for (String wrong : List.of("tls://a:1", "b:1:2,tls://a:1:2")) {
-      assertThatThrownBy(() -> NodeAddress.parse(wrong))
-          .isInstanceOf(IllegalArgumentException.class);
+    for (String wrong : List.of("tls://a:1", "b:1:2,tls://a:1:2", "http://b,tls://a:1:2")) {
+      assertThatThrownBy(() -> AgentConfig.load(List.of("--name=a", "--node=" + wrong), Map.of()))
+          .hasMessageStartingWith("--node must");
     }
   }
 

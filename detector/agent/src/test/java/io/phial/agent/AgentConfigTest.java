@@ -10,6 +10,29 @@ import org.junit.jupiter.api.Test;
 
 class AgentConfigTest {
   @Test
+  void shouldFallBackOnTheVariablesOfTheOtherCommands() throws Exception {
+    List<String> flags = List.of("--name=a");
+    AgentConfig common = AgentConfig.load(flags, Map.of("PHIAL_NODE", "a", "PHIAL_TOKEN", "one"));
+    assertThat(common.nodes().beats()).containsExactly("a:7070");
+    assertThat(common.credentials().token()).isEqualTo("one");
+
+    AgentConfig own =
+        AgentConfig.load(
+            flags,
+            Map.of(
+                "PHIAL_NODE",
+                "a",
+                "PHIAL_AGENT_NODES",
+                "b",
+                "PHIAL_TOKEN_FILE",
+                "/none",
+                "PHIAL_AGENT_TOKEN",
+                "two"));
+    assertThat(own.nodes().beats()).containsExactly("b:7070");
+    assertThat(own.credentials().token()).isEqualTo("two");
+  }
+
+  @Test
   void shouldBoundTheNumberOfFailures() throws Exception {
     List<String> flags = List.of("--node=a", "--name=a");
     assertThat(AgentConfig.load(flags, Map.of()).failures()).isEqualTo(4);
@@ -45,11 +68,7 @@ class AgentConfigTest {
                 "",
                 "PHIAL_AGENT_INTERVAL",
                 "500ms"));
-    assertThat(config.nodes())
-        .containsExactly(
-            new NodeAddress("a:7070", "a:8080"),
-            new NodeAddress("b:1", "b:8080"),
-            new NodeAddress("[::1]:2", "[::1]:3"));
+    assertThat(config.nodes().beats()).containsExactly("a:7070", "b:1", "[::1]:2");
     assertThat(config.id()).isEqualTo("shop/orders/orders-7");
     assertThat(config.httpPort()).isEqualTo(8080);
     assertThat(config.httpPath()).isEqualTo("/healthz");
@@ -113,8 +132,7 @@ class AgentConfigTest {
         .hasMessageContaining("unknown flag --prot")
         .hasMessageNotContaining("unknown flag 1")
         .hasMessageContaining("--name needs a value")
-        .hasMessageContaining(
-            "--node must be a list of URLs or of HOST[:TCP-PORT[:HTTP-PORT]], was empty")
+        .hasMessageContaining("--node must be a URL or host:port, was empty")
         .hasMessageContaining("--interval must be a duration of 100ms to 1h, was 1ms")
         .hasMessageContaining("--profile must be 1 to 16 of a-z, 0-9 and -, was A b")
         .hasMessageContaining("--http must be PORT/PATH, was x")

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.BufferedReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -14,7 +15,9 @@ class TokenCommandEnvironmentTest {
   @Test
   void shouldNotPassItsTokenToTheTokenCommand(@TempDir Path folder) throws Exception {
     Path program = folder.resolve("token");
-    Files.writeString(program, "#!/bin/sh\necho \"got [$PHIAL_AGENT_TOKEN]\" >&2\necho fresh\n");
+    Files.writeString(
+        program,
+        "#!/bin/sh\necho \"got [$PHIAL_AGENT_TOKEN$PHIAL_TOKEN$PHIAL_GOSSIP_KEYS]\" >&2\necho fresh\n");
     assertThat(program.toFile().setExecutable(true)).isTrue();
     ProcessBuilder builder =
         new ProcessBuilder(
@@ -26,7 +29,9 @@ class TokenCommandEnvironmentTest {
             "--name=a",
             "--port=0",
             "--token-command=" + program);
-    builder.environment().put("PHIAL_AGENT_TOKEN", "hush");
+    for (String name : List.of("PHIAL_AGENT_TOKEN", "PHIAL_TOKEN", "PHIAL_GOSSIP_KEYS")) {
+      builder.environment().put(name, "hush");
+    }
     Process agent = builder.start();
     try (BufferedReader log = agent.errorReader()) {
       assertThat(log.lines().filter(line -> line.startsWith("got ")).findFirst())

@@ -3,6 +3,7 @@ package io.phial.client;
 import java.nio.channels.SelectionKey;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client's sockets. All state except {@code ended}, {@code closed} and {@code status} is confined
@@ -13,6 +14,7 @@ abstract class ClientChannel {
   private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
   private volatile boolean closed;
   private volatile ConnectionStatus status;
+  private @Nullable HttpProtocol replacement;
   private long timerNanos;
   private boolean timed;
 
@@ -22,8 +24,24 @@ abstract class ClientChannel {
         new ConnectionStatusTracker(options.nodes(), listener).status(options.intervalNanos());
   }
 
-  /** The state machine. */
-  abstract ClientProtocol protocol();
+  /** The state machine that uses this channel's sockets. */
+  abstract ClientProtocol ownProtocol();
+
+  /** The state machine in use. */
+  final ClientProtocol protocol() {
+    return replacement == null ? ownProtocol() : replacement;
+  }
+
+  /** Closes the sockets and continues over HTTP, unless the client is registered. */
+  final void fallBackTo(HttpProtocol http) {
+    guarded(() -> {
+      if (replacement == null && !ownProtocol().status().registered()) {
+        release();
+        replacement = http;
+        http.takeOverFrom(ownProtocol(), System.nanoTime());
+      }
+    });
+  }
 
   /** Opens any sockets needed and starts the state machine. */
   abstract void open(long nowNanos);

@@ -35,6 +35,11 @@ abstract sealed class ClientProtocol permits UdpProtocol, TcpProtocol, HttpProto
   /** Starts registration. */
   abstract void start(long nowNanos);
 
+  /** True if the program has asked for a manual beat within the last interval. */
+  boolean hasRecentBeat(long nowNanos) {
+    return false;
+  }
+
   /** Runs any work that is due. Early calls are harmless. */
   abstract void onWake(long nowNanos);
 

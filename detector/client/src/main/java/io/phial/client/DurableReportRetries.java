@@ -154,6 +154,10 @@ final class DurableReportRetries {
         : otherNanos;
   }
 
+  HealthCheckState health() {
+    return health;
+  }
+
   @Nullable DurableReport pending() {
     return pending;
   }

@@ -80,6 +80,22 @@ final class HttpProtocol extends ClientProtocol {
     onWake(nowNanos);
   }
 
+  /** Starts in place of a state machine whose nodes do not answer, and sends what that one owes. */
+  void takeOverFrom(ClientProtocol old, long nowNanos) {
+    payload = old.payload;
+    HealthCheckState health = old.durableReports.health();
+    DurableReport pending = old.durableReports.pending();
+    notBeforeNanos = nowNanos;
+    // The health comes first, because it may forbid beats. It also renews a report of its own.
+    onHealth(health, nowNanos);
+    if (pending != null && pending.kind() != Kind.UNHEALTHY) {
+      state(pending, nowNanos);
+    } else if (old.hasRecentBeat(nowNanos)) {
+      beat("", nowNanos);
+    }
+    start(nowNanos);
+  }
+
   @Override
   void onWake(long nowNanos) {
     durableReports.onWake(nowNanos);

@@ -7,7 +7,9 @@ import io.phial.Transport;
 import io.phial.client.DurableReport.Kind;
 import io.phial.client.access.Credentials;
 import io.phial.client.access.CredentialsBuilder;
+import io.phial.client.access.GivenNodes;
 import io.phial.client.access.NodeList;
+import io.phial.client.access.PortKind;
 import io.phial.common.DurationText;
 import io.phial.protocol.BeatCodec;
 import io.phial.protocol.BeatLine;
@@ -341,6 +343,7 @@ public final class Phial implements AutoCloseable {
     private String id = "";
     private NodeList nodes = NodeList.EMPTY;
     private boolean usesHttp;
+    private GivenNodes given = GivenNodes.NONE;
     private NodeList sessionApis = NodeList.EMPTY;
     private @Nullable Transport transport;
     private @Nullable Duration interval;
@@ -383,6 +386,7 @@ public final class Phial implements AutoCloseable {
     public Builder nodes(List<Endpoint> value) {
       nodes = new NodeList(value, false);
       usesHttp = false;
+      given = GivenNodes.NONE;
       return this;
     }
 
@@ -394,6 +398,17 @@ public final class Phial implements AutoCloseable {
     public Builder nodes(String... value) {
       usesHttp = value.length > 0 && Stream.of(value).allMatch(NodeList::isUrl);
       nodes = usesHttp ? NodeList.ofApis(List.of(value)) : NodeList.ofBeatPorts(List.of(value));
+      given = GivenNodes.NONE;
+      return this;
+    }
+
+    /**
+     * Sets the nodes as the command line and the agent take them. If a {@code host:port} turns out
+     * to be a node's HTTP port, the client uses HTTP. Not part of the supported API.
+     */
+    public Builder nodes(GivenNodes value) {
+      nodes(value.beats().toArray(String[]::new));
+      given = value;
       return this;
     }
 
@@ -550,6 +565,7 @@ public final class Phial implements AutoCloseable {
       Builder each = credentials().applyTo(builder()).id(id).listener(listener).manual();
       each.nodes = nodes;
       each.usesHttp = usesHttp;
+      each.given = given;
       each.incarnation = incarnation == null ? Incarnations.next(id) : incarnation;
       return new JobRun(each::connect, schedule).begin();
     }
@@ -671,16 +687,15 @@ public final class Phial implements AutoCloseable {
           hasListener ? listener : new DefaultStatusListener(id, credentials()::warn);
       ConnectionStatusListener guarded = new GuardedListener(chosen, id, credentials()::warn);
       BeatLoop loop = BeatLoop.shared();
+      boolean mayFallBack =
+          !usesHttp
+              && !given.eitherPorts().isEmpty()
+              && transport != Transport.UDP
+              && sessionApis.endpoints().isEmpty();
       ClientChannel channel =
-          switch (options.transport()) {
-            case UDP ->
-                new UdpChannel(
-                    loop, options, guarded, random, security().sessions(), DatagramChannel::open);
-            case TCP ->
-                usesHttp
-                    ? new HttpChannel(loop, options, guarded, random, nodes, credentials())
-                    : new TcpChannel(loop, options, guarded, random, security());
-          };
+          mayFallBack
+              ? channelWithFallback(loop, options, guarded)
+              : channel(loop, options, guarded);
       credentials().useUntil(channel.ended());
       if (healthCheck != null) {
         channel.submit(
@@ -717,6 +732,40 @@ public final class Phial implements AutoCloseable {
           new GuardedListener(listener, id, warning -> {}),
           random,
           network);
+    }
+
+    private ClientChannel channel(
+        BeatLoop loop, ProtocolOptions options, ConnectionStatusListener told) {
+      return switch (options.transport()) {
+        case UDP ->
+            new UdpChannel(
+                loop, options, told, random, security().sessions(), DatagramChannel::open);
+        case TCP ->
+            usesHttp
+                ? new HttpChannel(loop, options, told, random, nodes, credentials())
+                : new TcpChannel(loop, options, told, random, security());
+      };
+    }
+
+    private ClientChannel channelWithFallback(
+        BeatLoop loop, ProtocolOptions options, ConnectionStatusListener told) {
+      // The builder may change before the callback runs.
+      GivenNodes all = given;
+      Credentials access = credentials();
+      RandomGenerator source = random;
+      if (all.eitherPorts().stream().allMatch(port -> all.kindOf(port) == PortKind.HTTP)) {
+        NodeList apis = NodeList.ofApis(all.apis());
+        return new HttpChannel(
+            loop, options.overHttp(apis.endpoints()), told, source, apis, access);
+      }
+      var fallback = new HttpPortFallback(loop, all, told);
+      ClientChannel channel = channel(loop, options, fallback);
+      fallback.onHttpPort(() -> {
+        NodeList apis = NodeList.ofApis(all.apis());
+        ProtocolOptions http = options.overHttp(apis.endpoints());
+        channel.fallBackTo(new HttpRequests(channel, http, told, source, apis, access).protocol());
+      });
+      return channel;
     }
 
     private ClientSecurity security() {

@@ -82,6 +82,22 @@ record ProtocolOptions(
     check(valid, name, "10ms to 24h", DurationText.exact(nanos));
   }
 
+  /** Returns these options for the same nodes at their HTTP ports. */
+  ProtocolOptions overHttp(List<Endpoint> apis) {
+    return new ProtocolOptions(
+        id,
+        apis,
+        transport,
+        intervalNanos,
+        leavesInterval,
+        incarnation,
+        manual,
+        traits,
+        backgroundNanosMax,
+        answerEvery,
+        payload);
+  }
+
   /** Returns the interval to declare at registration, or 0 to let the node choose. */
   int declaredMillis() {
     return leavesInterval ? 0 : (int) (intervalNanos / MILLI);

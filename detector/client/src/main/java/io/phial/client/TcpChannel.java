@@ -46,7 +46,7 @@ final class TcpChannel extends ClientChannel implements TcpActions {
   }
 
   @Override
-  ClientProtocol protocol() {
+  ClientProtocol ownProtocol() {
     return protocol;
   }
 

@@ -196,10 +196,14 @@ final class TcpProtocol extends ClientProtocol {
     }
   }
 
+  @Override
+  boolean hasRecentBeat(long nowNanos) {
+    return wanted && nowNanos - wantedNanos < schedule.intervalNanos();
+  }
+
   private boolean mayConnect(long nowNanos) {
-    boolean isWanted = wanted && nowNanos - wantedNanos < schedule.intervalNanos();
     return durableReports.isPending()
-        || (!durableReports.isIdle() && (!options.manual() || isWanted));
+        || (!durableReports.isIdle() && (!options.manual() || hasRecentBeat(nowNanos)));
   }
 
   @Override

@@ -48,7 +48,7 @@ final class UdpChannel extends ClientChannel implements DrivenClient.Network {
   }
 
   @Override
-  ClientProtocol protocol() {
+  ClientProtocol ownProtocol() {
     return protocol;
   }
 

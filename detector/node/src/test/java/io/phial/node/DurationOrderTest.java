@@ -61,8 +61,6 @@ class DurationOrderTest {
           # A handover ends before the next owner or the stopping node gives up.
           ClientStore.TIMINGS_MILLIS_MAX < Takeover.HANDOVER_NANOS_MAX
           PhialNode.DRAIN_NOTICE_MILLIS + ViewCoordinator.DRAIN_NANOS_MAX < node.stop-timeout
-          # A stopping agent is not killed while it repeats its last report.
-          ProtocolTimes.PROGRAM_EXIT_NANOS + ProtocolTimes.DURABLE_REPORT_NANOS < AgentCommand.STOP_SECONDS
           # Verdicts wait until a returning node has joined the store.
           ViewCoordinator.REJOIN_NANOS < BlindPeriods.REJOIN_NANOS
           # A stalled owner stops judging before gossip can have declared it dead.

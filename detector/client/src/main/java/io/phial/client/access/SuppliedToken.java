@@ -68,7 +68,7 @@ final class SuppliedToken implements Credentials.TokenSource {
   /** Runs a program and returns its output, which fits into the pipe if it is a token. */
   static String outputOf(Path program) throws Exception {
     ProcessBuilder builder = new ProcessBuilder(program.toString());
-    builder.environment().keySet().removeIf(name -> name.matches("PHIAL_(AGENT_)?TOKEN"));
+    SecretVariables.removeFrom(builder.environment());
     Process process;
     try {
       process = builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();

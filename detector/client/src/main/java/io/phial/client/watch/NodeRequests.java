@@ -27,9 +27,15 @@ final class NodeRequests {
 
   private static final int TRIES_MAX = 8;
 
-  private final NodeList nodes;
+  private final Nodes nodes;
   private final Credentials credentials;
   private volatile @Nullable NodeApi preferred;
+
+  /** Finds the APIs of the nodes. It may block. */
+  @FunctionalInterface
+  interface Nodes {
+    NodeList find() throws IOException;
+  }
 
   /** A request to one address. */
   @FunctionalInterface
@@ -46,7 +52,7 @@ final class NodeRequests {
     }
   }
 
-  NodeRequests(NodeList nodes, Credentials credentials) {
+  NodeRequests(Nodes nodes, Credentials credentials) {
     this.nodes = nodes;
     this.credentials = credentials;
   }
@@ -91,7 +97,7 @@ final class NodeRequests {
   }
 
   <T> T atAnyNode(Request<T> request) throws IOException {
-    IOException failure = new IOException("cannot resolve any of " + nodes.endpoints());
+    IOException failure = null;
     NodeApi first = preferred;
     if (first != null) {
       try {
@@ -101,7 +107,11 @@ final class NodeRequests {
         preferred = null;
       }
     }
-    for (NodeApi node : addressesExcept(first)) {
+    NodeList apis = nodes.find();
+    if (failure == null) {
+      failure = new IOException("cannot resolve any of " + apis.endpoints());
+    }
+    for (NodeApi node : addressesExcept(apis, first)) {
       if (Thread.currentThread().isInterrupted()) {
         break;
       }
@@ -136,8 +146,8 @@ final class NodeRequests {
         : new IOException(text, cause);
   }
 
-  private List<NodeApi> addressesExcept(@Nullable NodeApi failed) {
-    return NodeApi.resolve(nodes, credentials).stream()
+  private List<NodeApi> addressesExcept(NodeList apis, @Nullable NodeApi failed) {
+    return NodeApi.resolve(apis, credentials).stream()
         .filter(node -> failed == null || !node.address().equals(failed.address()))
         .limit(TRIES_MAX)
         .toList();

@@ -5,6 +5,7 @@ import static io.phial.common.Bounds.check;
 import io.phial.Verdict;
 import io.phial.client.access.Credentials;
 import io.phial.client.access.CredentialsBuilder;
+import io.phial.client.access.GivenNodes;
 import io.phial.client.access.NodeList;
 import io.phial.protocol.ClientIds;
 import java.time.Duration;
@@ -204,8 +205,18 @@ public final class PhialWatcher implements AutoCloseable {
       if (nodes.isEmpty()) {
         throw new IllegalArgumentException("nodes must not be empty");
       }
+      NodeList apis = NodeList.ofApis(nodes);
+      return watcher(() -> apis);
+    }
+
+    /** Creates the watcher of the agent. Not part of the supported API. */
+    public PhialWatcher connect(GivenNodes nodes) {
+      return watcher(nodes::findApis);
+    }
+
+    private PhialWatcher watcher(NodeRequests.Nodes nodes) {
       Credentials credentials = Credentials.of(this);
-      NodeRequests requests = new NodeRequests(NodeList.ofApis(nodes), credentials);
+      NodeRequests requests = new NodeRequests(nodes, credentials);
       var watcher = new PhialWatcher(new WatchedGroups(requests, ageMax, groupsMax, clientsMax));
       credentials.useUntil(watcher.closed);
       return watcher;

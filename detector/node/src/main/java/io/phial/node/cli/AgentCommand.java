@@ -1,21 +1,20 @@
 package io.phial.node.cli;
 
-import io.phial.node.config.Settings;
 import java.io.IOException;
 import java.net.URISyntaxException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code phial agent}: runs the agent as a child process and exits with it. A separate process
- * keeps Hazelcast and Vert.x off the agent's class path. The image starts the agent's jar directly.
+ * {@code phial agent}: runs the agent in this process. A class loader of its own keeps the node's
+ * libraries from it. The launcher and the sidecar start the agent's jar directly, in less memory.
  */
 @Command(
     name = "agent",
@@ -25,51 +24,22 @@ import picocli.CommandLine.Parameters;
     })
 final class AgentCommand implements Callable<Integer> {
   private static final String JAR = "phial-agent.jar";
-  private static final List<String> JVM =
-      List.of("-XX:+UseSerialGC", "-Xmx24m", "-Xss256k", "-XX:TieredStopAtLevel=1");
-  private static final long STOP_SECONDS = 15;
 
   @Parameters(paramLabel = "OPTION", description = "The agent's options.")
   private List<String> arguments = new ArrayList<>();
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(JVM);
-    command.addAll(List.of("-Dphial.agent.child=true", "-jar", jar().toString()));
-    command.addAll(arguments);
-    // The agent ends when this pipe closes, as it does if this process is killed.
-    ProcessBuilder builder =
-        new ProcessBuilder(command).inheritIO().redirectInput(ProcessBuilder.Redirect.PIPE);
-    passDefaults(builder.environment());
-    Process agent = builder.start();
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> end(agent)));
-    return agent.waitFor();
-  }
-
-  /** Gives the agent the nodes, token and CA file of the other commands, unless it has its own. */
-  static void passDefaults(Map<String, String> environment) {
-    boolean hasToken = environment.containsKey("PHIAL_AGENT_TOKEN");
-    for (String name : hasToken ? List.of("CA_FILE") : List.of("CA_FILE", "TOKEN", "TOKEN_FILE")) {
-      environment.putIfAbsent("PHIAL_AGENT_" + name, environment.getOrDefault("PHIAL_" + name, ""));
-    }
-    environment.computeIfAbsent("PHIAL_AGENT_NODES", name -> environment.get(NodeOption.VARIABLE));
-    String token = environment.get("PHIAL_AGENT_TOKEN");
-    Settings.removeSecrets(environment);
-    environment.put("PHIAL_AGENT_TOKEN", token);
-  }
-
-  // Stop the agent gracefully so that it can send its goodbye.
-  private static void end(Process agent) {
-    agent.toHandle().destroy(); // Process.destroy would also close the pipe.
-    try {
-      if (!agent.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
-        agent.destroyForcibly();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+  public Integer call() throws IOException, ReflectiveOperationException {
+    URL[] jars = {jar().toUri().toURL()};
+    // It stays open for the agent's shutdown hook.
+    ClassLoader loader = new URLClassLoader(jars, ClassLoader.getPlatformClassLoader());
+    Thread.currentThread().setContextClassLoader(loader);
+    // The agent ends the process itself, with its own exit code.
+    loader
+        .loadClass("io.phial.agent.AgentMain")
+        .getMethod("main", String[].class)
+        .invoke(null, (Object) arguments.toArray(String[]::new));
+    return Main.OK;
   }
 
   /** Finds the agent's jar next to this jar or in the build directory. */

@@ -3,9 +3,10 @@ package io.phial.node.cli;
 import static io.phial.client.access.NodeApi.encoded;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import io.phial.Endpoint;
 import io.phial.client.access.AccessErrorText;
 import io.phial.client.access.Credentials;
-import io.phial.common.AddressCharacterException;
+import io.phial.client.access.PortKind;
 import io.phial.node.auth.AdminToken;
 import io.phial.node.config.Url;
 import io.phial.node.ingress.HttpProblem;
@@ -37,6 +38,9 @@ final class ApiOptions {
 
   private static final String ADVICE =
       "; start a node with 'phial node', or set --node or PHIAL_NODE to the http.port of one (8080 by default), or to https://HOST:PORT for its http.tls-port";
+
+  private static final String BEAT_PORT =
+      " is a node's port for heartbeats (tcp.port), and this command needs its http.port (8080 by default); set --node or PHIAL_NODE to HOST:HTTP-PORT or HOST:TCP-PORT:HTTP-PORT, which work for every command";
 
   private static final int CONNECT_MILLIS = 5000;
 
@@ -187,7 +191,7 @@ final class ApiOptions {
       @Nullable String lastEventId,
       byte @Nullable [] text)
       throws IOException {
-    for (int left = nodes.apis().size() - 1; ; left--) {
+    for (int left = nodes.apis(spec.commandLine()).size() - 1; ; left--) {
       HttpURLConnection request = request(path, accept, timeout);
       request.setRequestMethod(method);
       if (lastEventId != null) {
@@ -212,18 +216,27 @@ final class ApiOptions {
         if (left == 0) {
           throw unreached(e);
         }
-        current = (current + 1) % nodes.apis().size();
+        current = (current + 1) % nodes.apis(spec.commandLine()).size();
       }
     }
   }
 
   private IOException unreached(IOException e) {
+    // The JDK has no class of its own for an answer that is not HTTP.
+    if (e.getClass() == IOException.class && isBeatPort()) {
+      return new IOException(api + BEAT_PORT, e);
+    }
     String problem = AccessErrorText.describe(e);
     return new IOException(
         api
             + ": "
             + (e instanceof SSLException ? AccessErrorText.withAdvice(problem) : problem + ADVICE),
         e);
+  }
+
+  private boolean isBeatPort() {
+    Url url = Url.parse(api);
+    return PortKind.ask(new Endpoint(url.bareHost(), url.usedPort())) == PortKind.HEARTBEATS;
   }
 
   // The JDK's newer HttpClient rejects host names with an underscore.
@@ -260,19 +273,8 @@ final class ApiOptions {
   }
 
   String base() {
-    api = nodes.apis().get(current);
-    String hint = "";
-    try {
-      if (Url.parse(api).isHttp() && !api.contains("?")) {
-        return api;
-      }
-    } catch (IllegalArgumentException e) {
-      hint = AddressCharacterException.hint(e);
-    }
-    hint += api.matches(".*[@?].*") ? "; pass a token with --token-file or PHIAL_TOKEN" : "";
-    throw new ParameterException(
-        spec.commandLine(),
-        nodes.source() + " must be a URL such as http://127.0.0.1:8080, was " + api + hint);
+    api = nodes.apis(spec.commandLine()).get(current);
+    return api;
   }
 
   private int status(HttpURLConnection request) throws IOException {
@@ -286,7 +288,8 @@ final class ApiOptions {
   private InputStream send(HttpURLConnection request) throws IOException {
     int status = status(request);
     if (status < 0) {
-      throw new IOException(api + " does not answer with HTTP" + ADVICE);
+      throw new IOException(
+          api + (isBeatPort() ? BEAT_PORT : " does not answer with HTTP" + ADVICE));
     }
     if (status == 200) {
       return request.getInputStream();

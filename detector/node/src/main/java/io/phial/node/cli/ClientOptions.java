@@ -4,12 +4,16 @@ import io.phial.Endpoint;
 import io.phial.client.ConnectionStatus;
 import io.phial.client.Phial;
 import io.phial.client.access.AccessErrorText;
-import io.phial.client.access.NodeList;
+import io.phial.client.access.DaemonThreads;
+import io.phial.client.access.GivenNodes;
+import io.phial.client.access.PortKind;
 import io.phial.common.AddressCharacterException;
 import io.phial.node.config.Durations;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -20,6 +24,9 @@ import picocli.CommandLine.Spec;
 
 /** The options of the commands that act as a client. */
 final class ClientOptions {
+  /** A job waits this long at most before it starts. */
+  private static final long ASK_MILLIS_MAX = 1_000;
+
   @Mixin private NodeOption nodes;
   private boolean usesHttp;
 
@@ -50,16 +57,14 @@ final class ClientOptions {
    * Gives these options to the builder and takes the last step. Invalid values are usage errors.
    */
   <T> T start(Phial.Builder builder, Function<Phial.Builder, T> last) {
-    String[] endpoints = (usesHttp ? nodes.apis() : nodes.beats()).toArray(String[]::new);
-    for (String node : endpoints) {
-      read(
-          nodes.source(),
-          "a URL or host:port",
-          node,
-          text ->
-              NodeList.isUrl(text)
-                  ? NodeList.ofApis(List.of(text))
-                  : Endpoint.parse(text.replaceFirst("^tls://", "")));
+    try {
+      if (usesHttp) {
+        builder.nodes(nodes.nodes().apis().toArray(String[]::new));
+      } else {
+        builder.nodes(nodes.nodes());
+      }
+    } catch (IllegalArgumentException e) {
+      throw nodes.misuse(spec.commandLine(), e);
     }
     access.credentials(spec.commandLine()).applyTo(builder);
     try {
@@ -69,7 +74,7 @@ final class ClientOptions {
       if (machine != null) {
         builder.machine(machine);
       }
-      return last.apply(builder.nodes(endpoints));
+      return last.apply(builder);
     } catch (IllegalArgumentException e) {
       // The message starts with the name of the value, which is not an option of every command.
       String message = String.valueOf(e.getMessage());
@@ -78,10 +83,27 @@ final class ClientOptions {
     }
   }
 
-  /** Reports over HTTP if the addresses allow it, and returns whether they do. */
+  /**
+   * Reports over HTTP if the addresses allow it, and returns whether they may. It waits briefly for
+   * a single port to say what it is. If that says nothing, the client finds out later.
+   */
   boolean useHttp() {
-    usesHttp = nodes.hasApis();
-    return usesHttp;
+    GivenNodes given;
+    try {
+      given = nodes.nodes();
+    } catch (IllegalArgumentException _) {
+      return true; // The start names the mistake.
+    }
+    List<Endpoint> ports = given.eitherPorts();
+    boolean isKnown =
+        ports.isEmpty()
+            || CompletableFuture.supplyAsync(
+                    () -> ports.stream().anyMatch(port -> given.ask(port) != PortKind.UNKNOWN),
+                    task -> DaemonThreads.start("phial-ports", task))
+                .completeOnTimeout(false, ASK_MILLIS_MAX, TimeUnit.MILLISECONDS)
+                .join();
+    usesHttp = isKnown && given.hasApis();
+    return given.hasApis();
   }
 
   Duration duration(String option, String text) {

@@ -233,7 +233,7 @@ final class ImportCommand implements Callable<Integer> {
         zone == null || ZoneId.getAvailableZoneIds().contains(zone),
         "--tz must be a time zone such as Europe/Berlin, was " + zone);
     try {
-      var _ = NodeList.ofApis(nodes.apis());
+      var _ = NodeList.ofApis(nodes.apis(spec.commandLine()));
     } catch (IllegalArgumentException e) {
       throw new ParameterException(spec.commandLine(), nodes.source() + ": " + e.getMessage(), e);
     }
@@ -247,7 +247,7 @@ final class ImportCommand implements Callable<Integer> {
         zone == null ? ZoneId.systemDefault().getId() : zone,
         privateDirectory,
         daemon == null ? installed : daemon,
-        nodes.apis(),
+        nodes.apis(spec.commandLine()),
         absolute("--launcher", launcher == null ? ownLauncher() : launcher),
         absolute(
             "--java-home",

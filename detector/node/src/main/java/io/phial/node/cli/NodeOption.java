@@ -1,26 +1,20 @@
 package io.phial.node.cli;
 
-import io.phial.client.access.NodeList;
+import io.phial.client.access.GivenNodes;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 
-/**
- * Where a command finds the nodes. A URL, a host and {@code HOST:TCP-PORT:HTTP-PORT} work for every
- * command. In {@code HOST:PORT}, the port is the one that the command uses.
- */
+/** Where a command finds the nodes. {@link GivenNodes} reads the addresses. */
 final class NodeOption {
   static final String VARIABLE = "PHIAL_NODE";
 
-  private static final Pattern HOST_AND_PORTS =
-      Pattern.compile("(tls://)?(\\[[^\\]]+]|[^:/]+)(?::(\\d+):(\\d+))?");
-
   private String given;
   private String source = VARIABLE;
+  private @Nullable GivenNodes nodes;
 
   NodeOption(Map<String, String> environment) {
     given = environment.getOrDefault(VARIABLE, "");
@@ -36,6 +30,7 @@ final class NodeOption {
   void node(String addresses) {
     given = addresses;
     source = "--node";
+    nodes = null;
   }
 
   /** Returns the option or the variable that a message should name. */
@@ -43,37 +38,30 @@ final class NodeOption {
     return source;
   }
 
-  private Stream<String> addresses() {
-    // An address copied from the live page ends in a fragment.
-    return Stream.of((given.isBlank() ? "127.0.0.1" : given).split(",", -1))
-        .map(address -> address.strip().replaceFirst("/*(#.*)?$", ""));
-  }
-
-  /** Returns the URLs of the APIs. They are not checked yet. */
-  List<String> apis() {
-    return addresses().map(NodeOption::api).toList();
-  }
-
-  private static String api(String address) {
-    Matcher parts = HOST_AND_PORTS.matcher(address);
-    if (parts.matches() && (parts.group(1) == null || parts.group(4) != null)) {
-      String port = Objects.requireNonNullElse(parts.group(4), "8080");
-      return (parts.group(1) == null ? "http://" : "https://") + parts.group(2) + ":" + port;
+  /**
+   * Returns the nodes.
+   *
+   * @throws IllegalArgumentException with a message that can follow {@link #source}
+   */
+  GivenNodes nodes() {
+    if (nodes == null) {
+      nodes = GivenNodes.parse(given.isBlank() ? "127.0.0.1" : given);
     }
-    return address.contains("://") ? address : "http://" + address;
+    return nodes;
   }
 
-  /** Returns where beats go, as the SDK takes it. The addresses are not checked yet. */
-  List<String> beats() {
-    return addresses()
-        .map(address -> address.replaceFirst("^((?:tls://)?(?:\\[.+]|[^:/]+):\\d+):\\d+$", "$1"))
-        .map(address -> address.replaceFirst("^(\\[.+]|[^:]+)$", "$0:7070"))
-        .toList();
+  /** Returns the URLs of the APIs. A wrong address is a usage error. */
+  List<String> apis(CommandLine command) {
+    try {
+      return nodes().apis();
+    } catch (IllegalArgumentException e) {
+      throw misuse(command, e);
+    }
   }
 
-  /** Returns whether a client can use HTTP. An address with one port names only that of TCP. */
-  boolean hasApis() {
-    return addresses()
-        .allMatch(one -> NodeList.isUrl(one) || HOST_AND_PORTS.matcher(one).matches());
+  /** Words the refusal of an address, or of a list of them. */
+  ParameterException misuse(CommandLine command, IllegalArgumentException refusal) {
+    String problem = String.valueOf(refusal.getMessage()).replaceFirst("^nodes ", "");
+    return new ParameterException(command, source + " " + problem, refusal);
   }
 }

@@ -30,15 +30,6 @@ class CredentialCommandsTest {
   }
 
   @Test
-  void shouldGiveTheAgentNoSecretButItsToken() {
-    var environment = new HashMap<>(Map.of("PHIAL_TOKEN", "token", "PHIAL_GOSSIP_KEYS", "keys"));
-    AgentCommand.passDefaults(environment);
-    assertThat(environment)
-        .containsEntry("PHIAL_AGENT_TOKEN", "token")
-        .doesNotContainKeys("PHIAL_TOKEN", "PHIAL_GOSSIP_KEYS");
-  }
-
-  @Test
   void shouldRefuseAnExposedNodeAndShowCommandsThatFixIt() throws IOException {
     assertThat(run("config --bind 10.0.0.1")).isEqualTo(2);
     List<String> commands =
@@ -125,8 +116,6 @@ class CredentialCommandsTest {
             "PHIAL_NODE must be a URL or host:port, was b:none",
             "--node must be a URL or host:port, was c:none");
     assertThat(phial.run(environment, "config")).isZero();
-    AgentCommand.passDefaults(environment);
-    assertThat(environment).containsEntry("PHIAL_AGENT_NODES", "a:7070,b:none");
   }
 
   private String keyId(String file) throws IOException {

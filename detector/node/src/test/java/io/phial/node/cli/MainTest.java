@@ -81,7 +81,7 @@ class MainTest {
         "node --view redis|cluster.view must be auto, hazelcast or embedded, was redis",
         "node --config /nonexistent.yaml|/nonexistent.yaml must be a file that exists",
         "config --http-port -5|http.port must be 0 to 65535 or off, was -5",
-        "members --node ftp://x|--node must be a URL such as http://127.0.0.1:8080, was ftp://x",
+        "members --node ftp://x|--node must be a URL or host:port, was ftp://x",
         "members --node ::|--node must be a URL",
         "clients --limit 0|--limit must be 1 to 1000000, was 0",
         "clients --limit x|--limit",
