@@ -32,7 +32,7 @@ public final class Secret {
   private static final Pattern USER = Pattern.compile("(?<=://)\\S+(?=@)|(?<!\\S)[^\\s/]+(?=@)");
   private static final Pattern PATH = Pattern.compile("(://[^\\s/?]*+[/?]|\\?)\\S+");
   private static final Pattern OPTION =
-      Pattern.compile("(?is)(\\b(?:password|header|secret)=)(?!\\*{6}).+");
+      Pattern.compile("(?is)(\\b(?:password|header|secret|routing[-_]key)=)(?!\\*{6}).+");
 
   private final byte[] bytes;
   private final boolean isGenerated;

@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +72,19 @@ public final class NotificationScheduler {
   /** A receiver that answers again may mean that a partition is over. The nodes need this long. */
   private static final long REJOIN_MILLIS = 30_000;
 
+  /** How a receiver wants to be told. */
+  public enum Style {
+    /** People read it: few messages, each with all the news. */
+    CHAT,
+    /** It keeps a list of the open alerts, and needs them all again every minute. */
+    MIRROR,
+    /**
+     * It keeps such a list, and takes one alert at a time. It gets no repeats, because they would
+     * reopen an incident that a person has resolved.
+     */
+    PAGER
+  }
+
   /** What a message says about an alert. The most urgent comes first. */
   public enum Update {
     /** It is open, and the receiver does not know, knows of fewer clients, or knows a warning. */
@@ -79,7 +94,7 @@ public final class NotificationScheduler {
     /** The receiver knows it as open, and it has closed. */
     CLOSED,
     /**
-     * The receiver knew it as open, and it is muted now. Only an Alertmanager hears this. As a
+     * The receiver knew it as open, and it is muted now. A chat does not hear this. As a
      * state, it means that the receiver must hear of the alert again.
      */
     MUTED,
@@ -104,8 +119,20 @@ public final class NotificationScheduler {
   /**
    * The last update that the receiver accepted about an alert, and its count and severity then.
    * {@link Update#MISSED} means that it has accepted none yet.
+   *
+   * @param labels see {@link NotificationScheduler#pinLabels}; null if there are none
    */
-  public record Delivered(Update news, int count, long atMillis, boolean isWarning) {
+  public record Delivered(
+      Update news,
+      int count,
+      long atMillis,
+      boolean isWarning,
+      @Nullable Map<String, String> labels) {
+    /** Creates one without labels. */
+    public Delivered(Update news, int count, long atMillis, boolean isWarning) {
+      this(news, count, atMillis, isWarning, null);
+    }
+
     /** Returns whether the receiver takes the alert for open. */
     public boolean isOpen() {
       return news == Update.OPENED || news == Update.REPEATED;
@@ -135,10 +162,16 @@ public final class NotificationScheduler {
     }
   }
 
+  private final Style style;
+
+  /** Whether the receiver keeps its own list of the open alerts. */
   private final boolean isMirror;
+
   private final boolean areTenantsApart;
   private final long remindMillis;
   private final Map<Long, Delivered> told;
+  private final Map<Long, Map<String, String>> labels = new HashMap<>();
+  private final Refusals refusals = new Refusals();
 
   /** The open alerts that an Alertmanager has accepted since the current round of repeats began. */
   private final Set<Long> repeated = new HashSet<>();
@@ -171,23 +204,24 @@ public final class NotificationScheduler {
   /**
    * Continues from a saved state.
    *
-   * @param isMirror true for an Alertmanager, which needs all open alerts again every minute
    * @param remindMillis how often a chat is reminded of open alerts; 0 for never
    * @param areTenantsApart true if the deaths on a machine delay only those of the same tenant
    */
   public NotificationScheduler(
-      boolean isMirror, long remindMillis, boolean areTenantsApart, State state) {
+      Style style, long remindMillis, boolean areTenantsApart, State state) {
     this.areTenantsApart = areTenantsApart;
-    this.isMirror = isMirror;
+    this.style = style;
+    isMirror = style != Style.CHAT;
     this.remindMillis = remindMillis;
     told = new HashMap<>(state.told());
+    told.forEach((episode, last) -> labels.computeIfAbsent(episode, _ -> last.labels));
     notBeforeMillis = state.notBeforeMillis();
     acceptedAtMillis = state.acceptedAtMillis();
   }
 
   /**
    * Returns the message to send now, or an empty list. No further message follows until {@link
-   * #onAccepted} or {@link #onFailed}. Call about once a second.
+   * #onAccepted}, {@link #onRefused} or {@link #onFailed}. Call about once a second.
    *
    * @param alerts all open and closed alerts that concern the receiver
    */
@@ -215,6 +249,9 @@ public final class NotificationScheduler {
         it -> isCutOff && it.news == Update.REPEATED && recovered.contains(it.alert.key()));
     all.removeIf(it -> !it.alert.isOpen() && doubted.contains(it.alert.key()));
     List<Notification> pending = withoutStale(all, nowMillis);
+    if (!refusals.isEmpty()) {
+      refusals.retain(pending.stream().filter(it -> isDue(it, nowMillis)).toList());
+    }
     boolean isProbe = hasFailed && pending.size() < all.size() && !pending.isEmpty();
     Predicate<Notification> waits =
         isMirror ? notification -> false : restOfBurst(pending, nowMillis);
@@ -234,14 +271,17 @@ public final class NotificationScheduler {
     // An alert about blind time is promised within a minute, and there are only a few causes.
     boolean isUrgent =
         pending.stream()
+            .filter(n -> !refusals.has(n))
             .anyMatch(n -> n.news() == Update.OPENED && n.alert().kind() == Alert.Kind.BLIND);
     boolean isBatching = nowMillis < pendingSinceMillis + BATCH_MILLIS;
     batchPolls += isBatching ? 1 : 0;
     boolean isTime =
         (!isBatching || batchPolls > BATCH_POLLS_MAX)
             && Math.abs(nowMillis - acceptedAtMillis) >= CHAT_GAP_MILLIS;
-    if (nowMillis < notBeforeMillis || !(isUrgent || isTime)) {
+    if (nowMillis < notBeforeMillis) {
       return List.of();
+    } else if (!(isUrgent || isTime)) {
+      return retry(pending, nowMillis);
     }
     Predicate<Notification> isUnsaved =
         it -> !isUrgent && Math.abs(nowMillis - it.alert.openedAtMillis()) < SAVED_MILLIS;
@@ -253,19 +293,60 @@ public final class NotificationScheduler {
     // One reminder covers all open alerts, so that they do not each get their own.
     boolean isReminder =
         !isMirror
-            && pending.stream().anyMatch(n -> n.news() == Update.REPEATED && isDue(n, nowMillis));
+            && pending.stream()
+                .anyMatch(n -> n.news() == Update.REPEATED && isDue(n, nowMillis) && !refusals.has(n));
     List<Notification> due =
         pending.stream()
             .filter(isUnsaved.negate())
+            .filter(notification -> !refusals.has(notification))
             .filter(notification -> isReminder || isProbe || isDue(notification, nowMillis))
             .sorted(Comparator.comparing(Notification::news))
             .toList();
     if (due.isEmpty()) {
-      return due;
+      return retry(pending, nowMillis);
     }
-    sending = isMirror ? firstOfEachTenant(due) : due;
+    sending =
+        switch (style) {
+          case CHAT -> due;
+          case MIRROR -> firstOfEachTenant(due);
+          case PAGER ->
+              List.of(
+                  Collections.min(
+                      due,
+                      Comparator.comparing(Notification::news)
+                          .thenComparing(it -> it.alert.isWarning())));
+        };
     batchPolls = 0;
     return sending;
+  }
+
+  /** What was refused goes out between the other messages, so that neither holds up the other. */
+  private List<Notification> retry(List<Notification> pending, long nowMillis) {
+    List<Notification> part = refusals.next(pending);
+    if (part.isEmpty() || Math.abs(nowMillis - acceptedAtMillis) < BATCH_MILLIS) {
+      return List.of();
+    }
+    sending = part;
+    return part;
+  }
+
+  /** Returns whether the message of the last {@link #poll} must be short: it was refused before. */
+  public boolean isShort() {
+    return sending != null && refusals.has(sending.getFirst());
+  }
+
+  /**
+   * Fixes the labels of each alert that has none yet. Call after {@link #poll}. They are part of
+   * the {@link #state}, because a receiver would take other labels for another alert.
+   */
+  public void pinLabels(List<Alert> alerts, Function<Alert, Map<String, String>> present) {
+    alerts.forEach(
+        alert -> labels.computeIfAbsent(episode(alert), _ -> new TreeMap<>(present.apply(alert))));
+  }
+
+  /** Returns the labels that {@link #pinLabels} has fixed, or none. */
+  public Map<String, String> labelsOf(Alert alert) {
+    return labels.getOrDefault(episode(alert), Map.of());
   }
 
   /**
@@ -385,6 +466,7 @@ public final class NotificationScheduler {
   private List<Notification> pending(List<Alert> alerts, Predicate<Alert> isMuted, long nowMillis) {
     told.keySet()
         .retainAll(alerts.stream().map(NotificationScheduler::episode).collect(Collectors.toSet()));
+    labels.keySet().retainAll(told.keySet());
     shrunkAtMillis.keySet().retainAll(told.keySet());
     toldOverdue.keySet().retainAll(told.keySet());
     Map<String, Alert> latest = new LinkedHashMap<>();
@@ -414,6 +496,10 @@ public final class NotificationScheduler {
     Alert later = isOneLater ? one : other;
     if (!isSettled(earlier)) {
       Delivered before = told.get(episode(earlier));
+      if (before != null && before.awaitsEnd()) {
+        // The receiver knows no episodes, so the later one continues the alert that it has.
+        labels.computeIfAbsent(episode(later), _ -> labels.get(episode(earlier)));
+      }
       if (!later.isOpen()) {
         told.computeIfAbsent(episode(later), none -> before);
       } else if (before != null && before.awaitsEnd()) {
@@ -491,13 +577,14 @@ public final class NotificationScheduler {
     }
     long episode = episode(notification.alert());
     return isMirror
-        ? !repeated.contains(episode)
+        ? style == Style.MIRROR && !repeated.contains(episode)
         : remindMillis > 0
             && nowMillis - Objects.requireNonNull(told.get(episode)).atMillis() >= remindMillis;
   }
 
   /** Records that the receiver accepted the last message. */
   public void onAccepted(long nowMillis) {
+    refusals.onAccepted(sending == null ? List.of() : sending);
     for (Notification notification : sending == null ? List.<Notification>of() : sending) {
       if (isMirror) {
         repeated.add(episode(notification.alert()));
@@ -532,9 +619,7 @@ public final class NotificationScheduler {
    * @param retryAfterMillis how long the receiver asked to wait, or 0; at most an hour
    */
   public void onFailed(long retryAfterMillis, long nowMillis) {
-    long backoffMillis = Math.min(BACKOFF_MILLIS_MAX, 2_000L << Math.min(failures, 10));
-    notBeforeMillis = nowMillis + Math.max(backoffMillis, retryAfterMillis);
-    failures++;
+    backOff(retryAfterMillis, nowMillis);
     if (!hasFailed) {
       holdUntilMillis = nowMillis + BlindPeriods.ALERT_PROMISE_NANOS / Nanos.MILLI;
     }
@@ -544,9 +629,27 @@ public final class NotificationScheduler {
     repeated.clear();
   }
 
+  /** Records that the receiver will never take the last message as it is. See {@link Refusals}. */
+  public void onRefused(long retryAfterMillis, long nowMillis) {
+    backOff(retryAfterMillis, nowMillis);
+    refusals.onRefused(sending == null ? List.of() : sending);
+    sending = null;
+  }
+
+  private void backOff(long retryAfterMillis, long nowMillis) {
+    long backoffMillis = Math.min(BACKOFF_MILLIS_MAX, 2_000L << Math.min(failures, 10));
+    notBeforeMillis = nowMillis + Math.max(backoffMillis, retryAfterMillis);
+    failures++;
+  }
+
+  /** Returns whether an update that the receiver has refused is still waiting. */
+  public boolean hasRefused() {
+    return !refusals.isEmpty();
+  }
+
   /** Returns whether an update is waiting that the receiver keeps refusing. */
   public boolean isFailing() {
-    return failures >= FAILURES_OF_A_PROBLEM;
+    return failures >= FAILURES_OF_A_PROBLEM || refusals.hasReached(FAILURES_OF_A_PROBLEM);
   }
 
   /** Returns whether {@link #poll} has seen this alert, on this node or an earlier one. */
@@ -574,6 +677,8 @@ public final class NotificationScheduler {
             new Delivered(Update.MUTED, 0, 0, notification.alert.isWarning()));
       }
     }
+    heard.replaceAll((episode, it) ->
+        new Delivered(it.news, it.count, it.atMillis, it.isWarning, labels.get(episode)));
     return new State(Map.copyOf(heard), notBeforeMillis, acceptedAtMillis);
   }
 

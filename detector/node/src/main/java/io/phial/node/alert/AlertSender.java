@@ -6,21 +6,24 @@ import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertTable.SavedAlert;
 import io.phial.core.alert.NodeProblem;
 import io.phial.core.alert.NotificationScheduler;
+import io.phial.core.alert.NotificationScheduler.Notification;
+import io.phial.core.alert.NotificationScheduler.Style;
+import io.phial.core.alert.NotificationScheduler.Update;
 import io.phial.node.config.AlertAnnotations;
 import io.phial.node.config.AlertReceiver;
 import io.phial.node.config.AlertSettings;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.ReceiverUrls;
 import io.phial.node.config.Settings;
-import io.phial.node.outbound.ReceiverClient;
 import io.phial.node.outbound.ReceiverClient.Answer;
 import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -37,7 +40,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends alerts to the receivers and calls the watchdog, while this node evaluates the alerts. Each
- * receiver has its own {@link NotificationScheduler}, so one that is away delays no other.
+ * receiver has its own {@link NotificationScheduler}, so one that is away delays no other. That also
+ * holds for the peers of an Alertmanager, but they count as failing only if all of them fail.
  * Thread-safe.
  */
 public final class AlertSender {
@@ -51,6 +55,9 @@ public final class AlertSender {
   private static final long REJOIN_MILLIS = 20_000;
   private static final long ISOLATED_RETRY_MILLIS = 600_000;
   private static final int WATCHDOG_FAILURES_OF_A_PROBLEM = 4;
+
+  /** A peer may be away for a rollout. If it stays away, the operator should know. */
+  private static final long PEER_AWAY_MILLIS = 900_000;
 
   /** The transport to the receivers. Its futures never fail. */
   public interface Transport {
@@ -70,16 +77,14 @@ public final class AlertSender {
   private final Supplier<String> page;
   private final Counter accepted;
   private final Counter failed;
-  private final Map<String, NotificationScheduler> schedulers = new HashMap<>();
+  private final Counter failedAtOnePeer;
+  private final Map<String, ReceiverState> states = new HashMap<>();
   private final Map<String, AlertAnnotations> notesAtOpening = new ConcurrentHashMap<>();
-  private final Map<String, String> errors = new HashMap<>();
-  private final Map<String, Future<?>> lastRequests = new HashMap<>();
-  private final Map<String, Long> failedAtMillis = new HashMap<>();
-  private final Map<String, Long> failingSinceMillis = new HashMap<>();
   private Map<List<String>, Long> mentioned = new HashMap<>();
   private Map<List<String>, Long> mirrored = new HashMap<>();
   private long isolatedUntilMillis;
   private boolean isSending;
+  private boolean isCutOff;
   private long nowMillis;
   private long watchdogCalledMillis;
   private int watchdogFailures;
@@ -88,7 +93,7 @@ public final class AlertSender {
   /** Creates an idle sender. The URL of this node's page is known only after the start. */
   public AlertSender(
       Vertx vertx, NodeConfig config, Supplier<String> ownPage, MeterRegistry meters) {
-    this(config, http(vertx), ownPage, meters);
+    this(config, new HttpTransport(vertx), ownPage, meters);
   }
 
   /** Creates an idle sender with another transport to the receivers. */
@@ -101,31 +106,14 @@ public final class AlertSender {
     page = config.publicUrl().isEmpty() ? ownPage : config::publicUrl;
     accepted = meters.counter("phial.alerts.requests", "result", "accepted");
     failed = meters.counter("phial.alerts.requests", "result", "failed");
+    failedAtOnePeer = meters.counter("phial.alerts.requests", "result", "failed_at_one_peer");
     restore(Map.of());
-  }
-
-  private static Transport http(Vertx vertx) {
-    Map<AlertReceiver, ReceiverClient> clients = new ConcurrentHashMap<>();
-    return (receiver, body) -> {
-      boolean isText = !receiver.format().isJson;
-      Map<String, String> headers = new HashMap<>();
-      receiver.headers().forEach((name, value) -> headers.put(name, value.text()));
-      headers.putIfAbsent(
-          "content-type", isText ? "text/plain; charset=utf-8" : "application/json");
-      // A reload may have given the name another URL.
-      clients
-          .keySet()
-          .removeIf(known -> known.name().equals(receiver.name()) && !known.equals(receiver));
-      return clients
-          .computeIfAbsent(receiver, first -> new ReceiverClient(vertx, first.url(), TIMEOUT))
-          .post(headers, Buffer.buffer(body));
-    };
   }
 
   /** Returns what each receiver was told, by its name. */
   public synchronized Map<String, NotificationScheduler.State> state() {
     Map<String, NotificationScheduler.State> state = new HashMap<>();
-    schedulers.forEach((name, scheduler) -> state.put(name, scheduler.state()));
+    states.forEach((name, it) -> state.put(name, it.scheduler.state()));
     return state;
   }
 
@@ -156,13 +144,36 @@ public final class AlertSender {
   }
 
   private void begin(AlertReceiver receiver, NotificationScheduler.State state) {
-    boolean isMirror = receiver.format().isMirror;
     var next =
-        new NotificationScheduler(isMirror, settings.remind().toMillis(), areTenantsApart, state);
-    NotificationScheduler replaced = schedulers.put(receiver.name(), next);
-    if (replaced != null) {
-      next.continueBatch(replaced);
-    }
+        new NotificationScheduler(
+            style(receiver), settings.remind().toMillis(), areTenantsApart, state);
+    ReceiverState own =
+        states.computeIfAbsent(receiver.name(), _ -> new ReceiverState(receiver, next));
+    next.continueBatch(own.scheduler);
+    own.scheduler = next;
+    own.ends.clear();
+  }
+
+  private static Style style(AlertReceiver receiver) {
+    return switch (receiver.format()) {
+      case SLACK, TEXT, DISCORD, TEAMS, TELEGRAM -> Style.CHAT;
+      case PAGERDUTY -> Style.PAGER;
+      case ALERTMANAGER -> Style.MIRROR;
+    };
+  }
+
+  private ReceiverState stateOf(AlertReceiver receiver) {
+    return Objects.requireNonNull(states.get(receiver.name()));
+  }
+
+  private Stream<ReceiverState> peersOf(AlertReceiver receiver) {
+    return settings.receivers().stream().filter(receiver::isPeerOf).map(this::stateOf);
+  }
+
+  /** Returns whether neither the receiver nor a peer of it takes the alerts. */
+  private boolean isFailing(AlertReceiver receiver) {
+    return stateOf(receiver).scheduler.isFailing()
+        && peersOf(receiver).allMatch(peer -> peer.scheduler.isFailing());
   }
 
   /** Takes new receivers and a new watchdog. A new or changed receiver hears of all open alerts. */
@@ -173,10 +184,7 @@ public final class AlertSender {
     watchdogFailures = next.watchdog() == null ? 0 : watchdogFailures;
     for (AlertReceiver gone : before) {
       if (!next.receivers().contains(gone)) {
-        schedulers.remove(gone.name());
-        errors.remove(gone.name());
-        failingSinceMillis.remove(gone.name());
-        lastRequests.remove(gone.name());
+        states.remove(gone.name());
       }
     }
     next.receivers().stream()
@@ -207,9 +215,7 @@ public final class AlertSender {
     return alert.kind().isAboutPhial() ? AlertAnnotations.NONE : notes.apply(alert.subject());
   }
 
-  /**
-   * Alertmanager knows an alert by its labels, so they must outlast a change of its expectation.
-   */
+  /** An open alert keeps its severity and labels when its expectation changes or goes. */
   private void keepLabels(List<SavedAlert> rows) {
     Set<String> keys = new HashSet<>();
     for (SavedAlert row : rows) {
@@ -229,15 +235,16 @@ public final class AlertSender {
 
   /** Completes when the {@link #state} covers all messages that have gone out so far. */
   synchronized Future<?> answered() {
-    return Future.join(List.copyOf(lastRequests.values()));
+    return Future.join(states.values().stream().map(it -> it.lastRequest).toList());
   }
 
   /**
    * Sets whether this node reaches no majority, and whether it still waits for one since its start.
    */
   synchronized void cutOff(boolean value, boolean isCatchingUp) {
-    schedulers.values().forEach(scheduler -> scheduler.cutOff(value));
-    schedulers.values().forEach(scheduler -> scheduler.catchingUp(isCatchingUp));
+    isCutOff = value;
+    states.values().forEach(it -> it.scheduler.cutOff(value));
+    states.values().forEach(it -> it.scheduler.catchingUp(isCatchingUp));
   }
 
   /**
@@ -249,7 +256,7 @@ public final class AlertSender {
   }
 
   private boolean isHeld(AlertReceiver receiver) {
-    Long atMillis = failedAtMillis.get(receiver.name());
+    Long atMillis = stateOf(receiver).failedAtMillis;
     return nowMillis < isolatedUntilMillis
         && atMillis != null
         && nowMillis - atMillis < ISOLATED_RETRY_MILLIS;
@@ -259,6 +266,7 @@ public final class AlertSender {
   public synchronized void rest() {
     isSending = false;
     notesAtOpening.clear();
+    states.values().forEach(it -> it.ends.clear());
   }
 
   /**
@@ -294,49 +302,104 @@ public final class AlertSender {
             .filter(row -> !row.alert().kind().isAboutPhial())
             .map(row -> row.alert().key())
             .collect(Collectors.toSet());
+    // All are polled before any can answer, so that peers get the same news.
+    Map<ReceiverState, List<Notification>> due = new LinkedHashMap<>();
     for (AlertReceiver receiver : settings.receivers()) {
-      NotificationScheduler scheduler = Objects.requireNonNull(schedulers.get(receiver.name()));
-      scheduler.doubt(doubted);
-      scheduler.recovered(recovered);
-      List<Alert> own =
-          rows.stream()
-              .filter(row -> row.alert().openedAtMillis() != 0)
-              .flatMap(row -> shown(receiver, row))
-              .toList();
-      List<NotificationScheduler.Notification> notifications =
-          isHeld(receiver) ? List.of() : scheduler.poll(own, isMuted, nowMillis);
-      if (!notifications.isEmpty()) {
-        notifications.stream()
-            .filter(one -> receiver.format().isMirror && one.alert().isOpen())
-            .forEach(one -> mirrored.put(List.of(receiver.name(), one.alert().key()), nowMillis));
-        Map<Long, SavedAlert> byEpisode = new HashMap<>();
-        rows.forEach(row -> byEpisode.put(NotificationScheduler.episode(row.alert()), row));
-        var messages =
-            new ReceiverMessages(
-                cluster,
-                page.get(),
-                toEpochMillis,
-                this::notesOf,
-                alert ->
-                    ReceiverMessages.length(
-                        Objects.requireNonNull(byEpisode.get(NotificationScheduler.episode(alert))),
-                        nowMillis));
-        lastRequests.put(
-            receiver.name(),
-            send(receiver, messages.of(receiver.format(), notifications, nowMillis))
-                .andThen(answer ->
-                    onAnswer(
-                        receiver.name(), scheduler, notifications, nowMillis, answer.result())));
+      ReceiverState state = stateOf(receiver);
+      state.scheduler.doubt(doubted);
+      state.scheduler.recovered(recovered);
+      // A repeated end that is under way must not overtake the news that its alert is open again.
+      if (!isHeld(receiver) && state.lastRepeatOfEnds.isComplete()) {
+        due.put(state, poll(state, rows, isMuted));
       }
     }
+    due.forEach((state, notifications) -> {
+      if (notifications.isEmpty()) {
+        repeatEnds(state);
+      } else {
+        deliver(state, notifications, rows, toEpochMillis);
+      }
+    });
     AlertReceiver watchdog = settings.watchdog();
     long pauseMillis = watchdogFailures == 0 ? WATCHDOG_MILLIS : WATCHDOG_RETRY_MILLIS;
     if (watchdog != null
         && canTell
         && Math.abs(nowMillis - watchdogCalledMillis) >= pauseMillis
-        && schedulers.values().stream().noneMatch(NotificationScheduler::isFailing)) {
+        && settings.receivers().stream().noneMatch(this::isFailing)) {
       watchdogCalledMillis = nowMillis;
-      send(watchdog, "{}").onSuccess(this::onWatchdogAnswer);
+      transport.post(watchdog, "{}").onSuccess(this::onWatchdogAnswer);
+    }
+  }
+
+  private List<Notification> poll(
+      ReceiverState state, List<SavedAlert> rows, Predicate<Alert> isMuted) {
+    List<Alert> own =
+        rows.stream()
+            .filter(row -> row.alert().openedAtMillis() != 0)
+            .flatMap(row -> shown(state.receiver, row))
+            .toList();
+    List<Notification> notifications = state.scheduler.poll(own, isMuted, nowMillis);
+    if (style(state.receiver) != Style.CHAT) {
+      state.scheduler.pinLabels(own, alert -> AlertLabels.lasting(cluster, alert, notesOf(alert)));
+    }
+    // A peer that was away must not page for an alert that the others have seen to its end.
+    return notifications.stream()
+        .map(it ->
+            it.news() == Update.MISSED
+                    && peersOf(state.receiver).anyMatch(peer -> peer.scheduler.isSettled(it.alert()))
+                ? new Notification(Update.CLOSED, it.alert())
+                : it)
+        .toList();
+  }
+
+  private void deliver(
+      ReceiverState state,
+      List<Notification> notifications,
+      List<SavedAlert> rows,
+      long toEpochMillis) {
+    AlertReceiver receiver = state.receiver;
+    NotificationScheduler scheduler = state.scheduler;
+    long sentMillis = nowMillis;
+    notifications.stream()
+        .filter(one -> style(receiver) != Style.CHAT && one.alert().isOpen())
+        .forEach(one -> mirrored.put(List.of(receiver.name(), one.alert().key()), sentMillis));
+    Map<Long, SavedAlert> byEpisode = new HashMap<>();
+    rows.forEach(row -> byEpisode.put(NotificationScheduler.episode(row.alert()), row));
+    var messages =
+        new ReceiverMessages(
+            cluster,
+            page.get(),
+            toEpochMillis,
+            this::notesOf,
+            alert ->
+                ReceiverMessages.length(
+                    Objects.requireNonNull(byEpisode.get(NotificationScheduler.episode(alert))),
+                    sentMillis),
+            scheduler::labelsOf,
+            scheduler.isShort());
+    List<String> bodies = MessageFormat.of(receiver).bodies(messages, notifications, sentMillis);
+    List<String> withEnds = style(receiver) == Style.MIRROR ? bodies : List.of();
+    withEnds.forEach(state.ends::onSending);
+    state.lastRequest =
+        send(receiver, bodies)
+            .andThen(answer -> {
+              synchronized (this) {
+                if (answer.result().isOk() && scheduler.equals(state.scheduler)) {
+                  withEnds.forEach(it -> state.ends.onAccepted(it, sentMillis, toEpochMillis));
+                }
+                onAnswer(state, scheduler, notifications, sentMillis, answer.result());
+              }
+            });
+  }
+
+  private void repeatEnds(ReceiverState state) {
+    if (isCutOff) {
+      state.ends.clear();
+    } else if (state.lastRequest.isComplete() && state.failedAtMillis == null) {
+      List<String> bodies = state.ends.poll(nowMillis);
+      if (!bodies.isEmpty()) {
+        state.lastRepeatOfEnds = send(state.receiver, bodies);
+      }
     }
   }
 
@@ -361,7 +424,7 @@ public final class AlertSender {
             && ClientIds.hasPrefix(prefix, alert.subject());
     return !own.isEmpty()
             || mayBeUnnamed
-            || Objects.requireNonNull(schedulers.get(receiver.name())).knows(alert)
+            || stateOf(receiver).scheduler.knows(alert)
         ? Stream.of(alert.partOf(own))
         : Stream.empty();
   }
@@ -378,41 +441,62 @@ public final class AlertSender {
         || (alert.kind() == Alert.Kind.GROUP && ClientIds.hasPrefix(prefix, alert.subject()));
   }
 
-  private Future<Answer> send(AlertReceiver receiver, String body) {
+  /** Posts the bodies in turn, and returns the first failure or else the last answer. */
+  private Future<Answer> send(AlertReceiver receiver, List<String> bodies) {
     return transport
-        .post(receiver, body)
-        .onSuccess(answer -> (answer.isOk() ? accepted : failed).increment());
+        .post(receiver, bodies.getFirst())
+        .map(MessageFormat.of(receiver)::interpret)
+        .andThen(answer -> count(receiver, answer.result()))
+        .compose(answer ->
+            answer.isOk() && bodies.size() > 1
+                ? send(receiver, bodies.subList(1, bodies.size()))
+                : Future.succeededFuture(answer));
   }
 
-  private synchronized void onAnswer(
-      String name,
+  private synchronized void count(AlertReceiver receiver, Answer answer) {
+    boolean isCovered = peersOf(receiver).anyMatch(peer -> peer.error == null);
+    (answer.isOk() ? accepted : isCovered ? failedAtOnePeer : failed).increment();
+  }
+
+  private void onAnswer(
+      ReceiverState state,
       NotificationScheduler scheduler,
-      List<NotificationScheduler.Notification> notifications,
+      List<Notification> notifications,
       long sentMillis,
       Answer answer) {
-    failedAtMillis.compute(name, (same, before) -> answer.isOk() ? null : (Long) nowMillis);
+    String name = state.receiver.name();
+    state.failedAtMillis = answer.isOk() ? null : (Long) nowMillis;
     if (answer.isOk()) {
       notifications.stream()
-          .filter(one ->
-              one.news() == NotificationScheduler.Update.OPENED
-                  || one.news() == NotificationScheduler.Update.MISSED)
+          .filter(one -> one.news() == Update.OPENED || one.news() == Update.MISSED)
           .forEach(one -> onTold.accept(name, one.alert()));
       scheduler.onAccepted(nowMillis);
       notifications.forEach(one -> mentioned.put(List.of(name, one.alert().key()), sentMillis));
-      failingSinceMillis.remove(name);
-      if (errors.remove(name) != null) {
+      if (state.error != null && !scheduler.hasRefused()) {
+        state.error = null;
         LOG.info("alert receiver recovered name={}", name);
       }
+      return;
+    }
+    if (state.error == null) {
+      state.failingSinceMillis = sentMillis;
+    }
+    if (answer.isRefusal()) {
+      if (!scheduler.hasRefused()) {
+        LOG.warn("alert receiver refused a message name={}, shortening it: {}", name, answer.text());
+      }
+      scheduler.onRefused(answer.retryAfterMillis(), nowMillis);
     } else {
-      scheduler.onFailed(answer.retryAfterMillis(), nowMillis);
-      if (errors.put(name, answer.text()) == null) {
-        failingSinceMillis.put(name, sentMillis);
+      if (state.error == null) {
         LOG.warn("alert receiver failed name={}, retrying: {}", name, answer.text());
       }
+      scheduler.onFailed(answer.retryAfterMillis(), nowMillis);
     }
+    state.error = answer.text();
   }
 
   private synchronized void onWatchdogAnswer(Answer answer) {
+    (answer.isOk() ? accepted : failed).increment();
     watchdogFailures = answer.isOk() ? 0 : watchdogFailures + 1;
     watchdogError = answer.text();
   }
@@ -420,7 +504,7 @@ public final class AlertSender {
   /** Returns whether no receiver needs another notification of this closed alert. */
   public synchronized boolean isSettled(Alert alert) {
     for (AlertReceiver receiver : settings.receivers()) {
-      NotificationScheduler scheduler = Objects.requireNonNull(schedulers.get(receiver.name()));
+      NotificationScheduler scheduler = stateOf(receiver).scheduler;
       if ((covers(receiver, alert) || scheduler.knows(alert)) && !scheduler.isSettled(alert)) {
         return false;
       }
@@ -432,14 +516,19 @@ public final class AlertSender {
   public synchronized List<NodeProblem> problems() {
     List<NodeProblem> problems = new ArrayList<>();
     for (AlertReceiver receiver : settings.receivers()) {
-      String name = receiver.name();
-      if (Objects.requireNonNull(schedulers.get(name)).isFailing()) {
-        String error = errors.getOrDefault(name, "it asked for a pause");
+      ReceiverState state = stateOf(receiver);
+      long agoMillis = state.error == null ? 0 : nowMillis - state.failingSinceMillis;
+      boolean isFailing = isFailing(receiver);
+      if (isFailing || (state.scheduler.isFailing() && agoMillis >= PEER_AWAY_MILLIS)) {
         problems.add(
             new NodeProblem(
                 NodeProblem.Cause.RECEIVER,
-                "the receiver " + name + " does not accept alerts: " + error,
-                nowMillis - failingSinceMillis.getOrDefault(name, nowMillis)));
+                "the receiver "
+                    + receiver.name()
+                    + " does not accept alerts"
+                    + (isFailing ? ": " : ", but a peer of it does: ")
+                    + Objects.requireNonNullElse(state.error, "it asked for a pause"),
+                agoMillis));
       }
     }
     if (watchdogFailures >= WATCHDOG_FAILURES_OF_A_PROBLEM) {
@@ -463,11 +552,28 @@ public final class AlertSender {
   }
 
   private Future<TestResult> test(AlertReceiver receiver) {
+    long epochMillis = System.currentTimeMillis();
+    Alert test = Alert.of("test", Alert.Kind.PHIAL, "test", 0, "this is a test message", epochMillis, 0);
+    // A missed alert ends by itself.
+    Update news = style(receiver) == Style.CHAT ? Update.OPENED : Update.MISSED;
+    List<String> bodies =
+        MessageFormat.of(receiver)
+            .bodies(
+                new ReceiverMessages(cluster, page.get(), 0),
+                List.of(new Notification(news, test)),
+                epochMillis);
+    return send(receiver, bodies).map(answer -> result(receiver, answer));
+  }
+
+  /** A Teams workflow answers before it runs, and then drops what is no Adaptive Card. */
+  private static TestResult result(AlertReceiver receiver, Answer answer) {
     String format = receiver.format().word();
-    return send(
-            receiver,
-            new ReceiverMessages(cluster, page.get(), 0)
-                .test(receiver.format(), System.currentTimeMillis()))
-        .map(answer -> new TestResult(receiver.name(), format, answer.isOk(), answer.text()));
+    boolean isCard = receiver.format() == AlertReceiver.Format.TEAMS;
+    if (answer.isOk() && !isCard && ReceiverUrls.isTeamsWorkflow(receiver.url())) {
+      String why = ", but Teams shows only cards: set format to teams";
+      return new TestResult(receiver.name(), format, false, answer.text() + why);
+    }
+    String hint = isCard && answer.isOk() ? "; check that the card appears in the channel" : "";
+    return new TestResult(receiver.name(), format, answer.isOk(), answer.text() + hint);
   }
 }

@@ -93,7 +93,7 @@ final class AlertStore {
       copy.replaceAll((episode, it) ->
           it.news() == NotificationScheduler.Update.OPENED
               ? new NotificationScheduler.Delivered(
-                  NotificationScheduler.Update.MUTED, 0, 0, it.isWarning())
+                  NotificationScheduler.Update.MUTED, 0, 0, it.isWarning(), it.labels())
               : it);
       return new Deliveries(Map.copyOf(copy));
     }

@@ -2,7 +2,6 @@ package io.phial.node.config;
 
 import io.phial.common.Secret;
 import io.phial.protocol.ClientIds;
-import java.net.URI;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,9 +19,10 @@ import java.util.stream.Stream;
  * Immutable.
  *
  * @param prefix of the ids that it hears about; empty for all, and for Phial's own problems
+ * @param routingKey PagerDuty's; empty for other formats
  */
 public record AlertReceiver(
-    String name, Url url, Format format, String prefix, Map<String, Secret> headers) {
+    String name, Url url, Format format, String prefix, Map<String, Secret> headers, Secret routingKey) {
   private static final int COUNT_MAX = 16;
   private static final int HEADER_CHARS_MAX = 8_192;
   private static final Pattern HEADER = Pattern.compile("([\\w-]+): *([!-~][ -~]*)");
@@ -53,6 +53,7 @@ public record AlertReceiver(
               "It is notified only of the ids with this prefix. Default: of all, and of Phial's own problems."),
           new Field("user", Field.Type.TEXT, "phial", "For basic authentication."),
           new Field("password", Field.Type.SECRET, "secret", "For basic authentication."),
+          new Field("routing-key", Field.Type.SECRET, "KEY", "PagerDuty's integration key, unless the URL has it."),
           new Field(
               "headers",
               Field.Type.HEADERS,
@@ -80,24 +81,19 @@ public record AlertReceiver(
   /** What the receiver reads. */
   public enum Format {
     /** The JSON of Slack's and Mattermost's incoming webhooks. */
-    SLACK(true, false),
+    SLACK,
     /** Plain text, as ntfy reads it. */
-    TEXT(false, false),
+    TEXT,
     /** Alertmanager's API v2. */
-    ALERTMANAGER(true, true);
-
-    /** Whether the body is JSON, and not plain text. */
-    public final boolean isJson;
-
-    /**
-     * Whether the receiver keeps its own list of open alerts, which needs repeats. A chat does not.
-     */
-    public final boolean isMirror;
-
-    Format(boolean isJson, boolean isMirror) {
-      this.isJson = isJson;
-      this.isMirror = isMirror;
-    }
+    ALERTMANAGER,
+    /** Discord's webhooks. */
+    DISCORD,
+    /** An Adaptive Card, for the workflows of Microsoft Teams. */
+    TEAMS,
+    /** The method {@code sendMessage} of Telegram's Bot API. */
+    TELEGRAM,
+    /** PagerDuty's Events API v2. */
+    PAGERDUTY;
 
     /** Returns the {@link #word} of each format. */
     public static List<String> words() {
@@ -114,7 +110,7 @@ public record AlertReceiver(
     String name = options.getOrDefault("name", "");
     String prefix = options.getOrDefault("prefix", "");
     Url url = urlOf(options);
-    String word = options.getOrDefault("format", guess(url).word());
+    String word = options.getOrDefault("format", ReceiverUrls.guess(url).word());
     if (!name.matches("[\\w.-]{0,64}")) {
       throw new IllegalArgumentException(
           "name must be at most 64 characters of A-Z a-z 0-9 . _ -, was " + Secret.MASK);
@@ -125,13 +121,19 @@ public record AlertReceiver(
           "format must be " + ValueTypes.choice(Format.class).bound());
     }
     Format format = ValueTypes.choice(Format.class).parse(word);
-    String address = url.uri().toString();
-    if (format == Format.ALERTMANAGER && !address.contains(Url.ALERTMANAGER_PATH)) {
-      address = address.replaceFirst("/*(?=\\?|$)", Url.ALERTMANAGER_PATH);
-      url = new Url(URI.create(address), url.host(), url.port(), url.authorization());
+    String key = options.getOrDefault("routing-key", ReceiverUrls.routingKeyIn(url));
+    if (format == Format.PAGERDUTY && !key.matches("\\w{32}")) {
+      throw new IllegalArgumentException(
+          "routing-key must be the 32 characters of an integration key, was "
+              + (key.isEmpty() ? "missing" : Secret.MASK));
     }
     return new AlertReceiver(
-        name, url, format, prefix, headersOf(options.getOrDefault("headers", "")));
+        name,
+        ReceiverUrls.endpoint(url, format),
+        format,
+        prefix,
+        headersOf(options.getOrDefault("headers", "")),
+        Secret.of(key));
   }
 
   private static Url urlOf(Map<String, String> options) {
@@ -182,14 +184,20 @@ public record AlertReceiver(
   }
 
   private AlertReceiver withName(String other) {
-    return new AlertReceiver(other, url, format, prefix, headers);
+    return new AlertReceiver(other, url, format, prefix, headers, routingKey);
   }
 
-  private static Format guess(Url url) {
-    if (url.port() == 9093 || url.uri().getRawPath().endsWith(Url.ALERTMANAGER_PATH)) {
-      return Format.ALERTMANAGER;
-    }
-    return url.host().startsWith("ntfy") ? Format.TEXT : Format.SLACK;
+  /** Returns whether another receiver is an Alertmanager that gets the same alerts as this one. */
+  public boolean isPeerOf(AlertReceiver other) {
+    return format == Format.ALERTMANAGER
+        && other.format == format
+        && other.prefix.equals(prefix)
+        && !other.name.equals(name);
+  }
+
+  /** Returns its secrets besides those of the URL. */
+  public List<Secret> secrets() {
+    return Stream.concat(headers.values().stream(), Stream.of(routingKey)).toList();
   }
 
   @Override

@@ -7,7 +7,9 @@ import java.net.URISyntaxException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -112,6 +114,17 @@ public record Url(URI uri, String host, int port, Secret authorization) {
   public String target() {
     return (uri.getRawPath().isEmpty() ? "/" : uri.getRawPath())
         + (uri.getRawQuery() == null ? "" : "?" + uri.getRawQuery());
+  }
+
+  /** Returns the decoded parameters of the query. Of two with one name, the first counts. */
+  public Map<String, String> parameters() {
+    Map<String, String> all = new HashMap<>();
+    for (String pair : Objects.requireNonNullElse(uri.getRawQuery(), "").split("&", -1)) {
+      String[] parts = pair.split("=", 2);
+      all.putIfAbsent(
+          parts[0], parts.length < 2 ? "" : URLDecoder.decode(parts[1], StandardCharsets.UTF_8));
+    }
+    return all;
   }
 
   /** Returns a numeric host as it is, and of a name only the last two labels. */

@@ -33,7 +33,11 @@ import org.slf4j.LoggerFactory;
  * <p>A request without a timely 2xx response is retried with exponential backoff and full jitter. A
  * longer {@code Retry-After} takes precedence. Events wait in the journal. Those that it overwrites
  * are counted and reported to the receiver as {@code missed}. The receiver then also gets every
- * client that is still DEAD. All methods run on one context.
+ * client that is still DEAD.
+ *
+ * <p>A refused batch is halved. A single event counts as missed if the receiver keeps refusing it,
+ * but accepts a request without events in between. So one event cannot block the others, and a
+ * receiver that refuses everything, as with a wrong key, loses none. All methods run on one context.
  */
 public final class Webhook {
   private static final Logger LOG = LoggerFactory.getLogger(Webhook.class);
@@ -42,6 +46,7 @@ public final class Webhook {
   private static final long LIST_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long PAUSE_MILLIS_MIN = 500;
   private static final int DOUBLINGS_MAX = 20;
+  private static final int REFUSALS_MAX = 3;
 
   private final ReceiverClient receiver;
   private final byte[] secret;
@@ -75,6 +80,12 @@ public final class Webhook {
   private long missedBefore;
   private int failures;
   private long notBeforeNanos;
+  private int batchMax = BATCH_MAX;
+
+  /** How often in a row a single event was refused. Only accepted empty requests came between. */
+  private int refusals;
+
+  private boolean isEmptyRequestDue;
 
   /** The id after which the DEAD clients are still to be sent, or null if none are. */
   private @Nullable String deadAfter;
@@ -96,7 +107,7 @@ public final class Webhook {
       Function<String, Future<List<VerdictEvent>>> deadClients,
       RandomGenerator random,
       MeterRegistry meters) {
-    this.receiver = new ReceiverClient(vertx, url, settings.timeout());
+    this.receiver = new ReceiverClient(vertx, url, settings.timeout(), List.of());
     this.secret = settings.secret().bytes();
     this.settings = settings;
     this.journal = journal;
@@ -156,6 +167,7 @@ public final class Webhook {
           deadAfter = null;
           listNanos = nowNanos;
           failures = 0;
+          refusals = 0;
           notBeforeNanos = nowNanos;
           stage = Stage.READY;
         });
@@ -163,8 +175,10 @@ public final class Webhook {
 
   private void sendNext(long nowNanos) {
     String place = journal.idAtEnd(position);
-    EventJournal.Page page = journal.read(position, BATCH_MAX);
-    if (!page.items().isEmpty() || page.missed() != 0 || missedBefore != 0) {
+    EventJournal.Page page = journal.read(position, batchMax);
+    if (isEmptyRequestDue) {
+      send(new EventJournal.Page(0, List.of(), position), deadAfter);
+    } else if (!page.items().isEmpty() || page.missed() != 0 || missedBefore != 0) {
       send(page, deadAfter);
     } else if (deadAfter == null && place != null) {
       // This id spares the next sender more repeats than that of the last event.
@@ -192,7 +206,8 @@ public final class Webhook {
       deadAfter = null;
       mark(place);
     } else {
-      String lastDead = dead.get(dead.size() - 1).id();
+      dead = dead.subList(0, Math.min(dead.size(), batchMax));
+      String lastDead = dead.getLast().id();
       List<EventJournal.Item> items =
           dead.stream()
               .filter(event -> journal.newestAbout(event.id()) == null)
@@ -217,13 +232,40 @@ public final class Webhook {
             return;
           }
           stage = Stage.READY;
+          isEmptyRequestDue = false;
           if (answer.isOk()) {
             deadAfter = lost == 0 ? deadAfterThen : "";
             onDelivered(page, lost);
           } else {
             onFailure(answer);
+            if (answer.isRefusal() && !page.items().isEmpty()) {
+              onRefused(page, deadAfterThen, answer);
+            } else {
+              refusals = 0;
+            }
           }
         });
+  }
+
+  private void onRefused(
+      EventJournal.Page page, @Nullable String deadAfterThen, ReceiverClient.Answer answer) {
+    batchMax = Math.ceilDiv(page.items().size(), 2);
+    refusals = page.items().size() == 1 ? refusals + 1 : 0;
+    if (refusals < REFUSALS_MAX) {
+      isEmptyRequestDue = refusals > 0;
+      return;
+    }
+    LOG.warn("webhook refused an event url={}, skipping it: {}", receiver, answer.text());
+    refusals = 0;
+    if (page.next() == position) {
+      // It is from the list of DEAD clients. Reporting it as missed would start that list again.
+      deadAfter = deadAfterThen;
+      missed.increment();
+    } else {
+      long lost = lost(page);
+      missedBefore = lost == EventJournal.Start.UNKNOWN ? lost : lost + 1;
+      position = page.next();
+    }
   }
 
   private long lost(EventJournal.Page page) {
@@ -256,10 +298,14 @@ public final class Webhook {
   }
 
   private void onDelivered(EventJournal.Page page, long lost) {
-    if (failures > 0) {
-      LOG.info("webhook recovered url={} failures={}", receiver, failures);
+    if (!page.items().isEmpty() || refusals == 0) {
+      if (failures > 0) {
+        LOG.info("webhook recovered url={} failures={}", receiver, failures);
+      }
+      failures = 0;
+      refusals = 0;
+      batchMax = Math.min(BATCH_MAX, 2 * batchMax);
     }
-    failures = 0;
     position = page.next();
     missedBefore = 0;
     if (lost > 0) {
