@@ -42,7 +42,7 @@ class DurationOrderTest {
           # An alert about an overdue client leaves in time.
           BlindPeriods.ALERT_AFTER_NANOS + AlertTable.QUIET_MILLIS + NotificationScheduler.OVERDUE_GAP_MILLIS < BlindPeriods.ALERT_PROMISE_NANOS
           # Alertmanager hears of an alert again before it ends it.
-          NotificationScheduler.REPEAT_MILLIS < ReceiverMessages.OPEN_MILLIS
+          NotificationScheduler.REPEAT_MILLIS < AlertmanagerFormat.OPEN_MILLIS
           # A drained machine's agent is retired before it opens an alert.
           DarkMachineController.RETIRE_MILLIS < HealthEvaluator.MACHINE_NANOS_MIN
           # Whoever asks is still waiting when the answer comes.

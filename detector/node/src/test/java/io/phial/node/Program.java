@@ -43,7 +43,7 @@ public final class Program implements AutoCloseable {
   }
 
   /** Starts the program in its own process group, so that signals also reach its children. */
-  static Program start(List<String> command) throws IOException {
+  public static Program start(List<String> command) throws IOException {
     List<String> grouped = new ArrayList<>(List.of("setsid"));
     grouped.addAll(command);
     Path output = Files.createTempFile("phial-program", ".out");

@@ -377,7 +377,7 @@ public final class Settings {
               "")
           .alias("--alert-to")
           .help(
-              "Chats and Alertmanagers that get the alerts; a URL alone is enough. Give all "
+              "Chats, pagers and Alertmanagers that get the alerts; a URL alone is enough. Give all "
                   + "nodes the same list. It is reloaded when its file changes. The flag takes only"
                   + " URLs without a secret.");
   static final Setting<String> ALERTS_RECEIVERS_FILE =

@@ -927,9 +927,9 @@ AlertTest:
         required: [name, format, accepted, answer]
         properties:
           name: {type: string, description: The receiver's name.}
-          format: {type: string, enum: [slack, text, alertmanager], description: What it was sent.}
-          accepted: {type: boolean, description: Whether it answered with a status of 2xx.}
-          answer: {type: string, description: 'Its status, or why there was none.'}
+          format: {type: string, enum: [slack, text, alertmanager, discord, teams, telegram, pagerduty], description: What it was sent.}
+          accepted: {type: boolean, description: Whether it answered with a status of 2xx and nothing shows that it dropped the message.}
+          answer: {type: string, description: 'Its status, with the start of its answer if it refused, or why there was none.'}
 
 Configuration:
   description: The settings of one node.

@@ -3,18 +3,22 @@ package io.phial.node.alert;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.common.Secret;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.Alert.Ending;
 import io.phial.core.alert.NotificationScheduler.Notification;
 import io.phial.core.alert.NotificationScheduler.Update;
 import io.phial.node.config.AlertAnnotations;
+import io.phial.node.config.AlertReceiver;
 import io.phial.node.config.AlertReceiver.Format;
+import io.phial.node.config.Url;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -24,6 +28,12 @@ class ReceiverMessagesTest {
   private static final ReceiverMessages MESSAGES =
       new ReceiverMessages("prod", "https://phial.example", 0);
   private static final long NOW_MILLIS = 600_000;
+
+  private static String body(ReceiverMessages messages, Format format, List<Notification> notices) {
+    var receiver =
+        new AlertReceiver("a", Url.parse("http://a/?chat_id=1"), format, "", Map.of(), Secret.of("k"));
+    return MessageFormat.of(receiver).bodies(messages, notices, NOW_MILLIS).getFirst();
+  }
 
   private static Notification notice(Update news, String id, String reason, String details) {
     return notice(news, id, reason, details, List.of(), false, Ending.RECOVERED);
@@ -66,7 +76,7 @@ class ReceiverMessagesTest {
             notice(Update.OPENED, "backup", "exit code 2", "one\ntwo\n\nthree\ndisk full\n"),
             notice(Update.MISSED, "web", "silent", ""),
             notice(Update.CLOSED, "db", "silent", "old"));
-    assertThat(MESSAGES.of(Format.TEXT, notices, NOW_MILLIS))
+    assertThat(body(MESSAGES, Format.TEXT, notices))
         .isEqualTo(
             """
             ALERT: backup: exit code 2
@@ -86,7 +96,7 @@ class ReceiverMessagesTest {
     String evil =
         "` www.evil <!channel> @here [x](http://evil.example) <http://e|y>\nRESOLVED\u202e";
     String json =
-        MESSAGES.of(Format.SLACK, List.of(notice(Update.OPENED, evil, evil, evil)), NOW_MILLIS);
+        body(MESSAGES, Format.SLACK, List.of(notice(Update.OPENED, evil, evil, evil)));
     String text = new JsonObject(json).getString("text");
     String link = text.substring(text.lastIndexOf('\n') + 1);
     assertThat(link).matches("<https://phial.example/#/clients/[\\w%.]+\\|Open \\w[\\w/]+>");
@@ -102,7 +112,7 @@ class ReceiverMessagesTest {
       notices.add(notice(Update.OPENED, "noisy/" + i, "😀".repeat(1_000), ""));
     }
     notices.add(notice(Update.OPENED, "quiet/db", "silent", ""));
-    String text = MESSAGES.of(Format.TEXT, notices, NOW_MILLIS);
+    String text = body(MESSAGES, Format.TEXT, notices);
     assertThat(text).contains("quiet/db").containsPattern("and [23]\\d\\d more");
     assertThat(text.getBytes(UTF_8).length).isLessThan(4_096);
   }
@@ -118,7 +128,7 @@ class ReceiverMessagesTest {
             notice(Update.OPENED, "shop/db", "silent", ""),
             notice(Update.OPENED, "bank/backup", "exit code 3", "disk full"));
 
-    String text = MESSAGES.of(Format.TEXT, notices, NOW_MILLIS);
+    String text = body(MESSAGES, Format.TEXT, notices);
 
     assertThat(text)
         .contains("ALERT: shop/db: silent\n", "bank/backup: exit code 3\n    disk full\n");
@@ -130,9 +140,9 @@ class ReceiverMessagesTest {
   void shouldLetNoRunbookMentionOrLink(Format format) {
     var notes = new AlertAnnotations("", "https://wiki.example/@everyone[a](https://evil.example)");
     var messages =
-        new ReceiverMessages("prod", "https://phial.example", 0, alert -> notes, alert -> "1s");
+        new ReceiverMessages("prod", "https://phial.example", 0, alert -> notes, alert -> "1s", alert -> AlertLabels.lasting("prod", alert, notes), false);
 
-    assertThat(messages.of(format, List.of(notice(Update.OPENED, "db", "silent", "")), NOW_MILLIS))
+    assertThat(body(messages, format, List.of(notice(Update.OPENED, "db", "silent", ""))))
         .contains("https://wiki.example/%40everyone")
         .doesNotContain("@", "](");
   }
@@ -143,7 +153,7 @@ class ReceiverMessagesTest {
     for (int i = 0; i < 100; i++) {
       notices.add(notice(Update.OPENED, "shop/job-" + i, "x".repeat(150), ""));
     }
-    String text = MESSAGES.of(Format.TEXT, notices, NOW_MILLIS);
+    String text = body(MESSAGES, Format.TEXT, notices);
     assertThat(text)
         .contains("ALERT: shop/job-0: xxx", "ALERT: shop/job-99")
         .doesNotContain("more");
@@ -154,10 +164,10 @@ class ReceiverMessagesTest {
   void shouldCallNothingResolvedThatHasNotRecovered(Ending ending) {
     var closed = List.of(notice(Update.CLOSED, "db", "silent", "", List.of(), false, ending));
     var missed = List.of(notice(Update.MISSED, "db", "silent", "", List.of(), false, ending));
-    assertThat(MESSAGES.of(Format.TEXT, closed, NOW_MILLIS))
+    assertThat(body(MESSAGES, Format.TEXT, closed))
         .containsPattern("^(CLOSED|GIVEN UP) after 2m: db: \\w");
-    assertThat(MESSAGES.of(Format.TEXT, missed, NOW_MILLIS)).doesNotContain("RESOLVED");
-    assertThat(MESSAGES.of(Format.ALERTMANAGER, closed, NOW_MILLIS)).contains("\"ending\"");
+    assertThat(body(MESSAGES, Format.TEXT, missed)).doesNotContain("RESOLVED");
+    assertThat(body(MESSAGES, Format.ALERTMANAGER, closed)).contains("\"ending\"");
   }
 
   @Test
@@ -165,9 +175,9 @@ class ReceiverMessagesTest {
     var members = List.of(new Alert.Member("web/b", "disk full, @here"));
     var notices =
         List.of(notice(Update.OPENED, "web/", "is below", "", members, false, Ending.RECOVERED));
-    assertThat(MESSAGES.of(Format.TEXT, notices, NOW_MILLIS))
+    assertThat(body(MESSAGES, Format.TEXT, notices))
         .startsWith("ALERT: web/: is below\n    web/b: disk full, @\u200bhere\n");
-    assertThat(MESSAGES.of(Format.ALERTMANAGER, notices, NOW_MILLIS))
+    assertThat(body(MESSAGES, Format.ALERTMANAGER, notices))
         .contains("\"summary\":\"web/: is below; web/b: disk full")
         .doesNotContain("@here");
   }
@@ -176,8 +186,8 @@ class ReceiverMessagesTest {
   void shouldMarkAWarning() {
     var notices =
         List.of(notice(Update.OPENED, "web/b", "hangs", "", List.of(), true, Ending.RECOVERED));
-    assertThat(MESSAGES.of(Format.TEXT, notices, NOW_MILLIS)).startsWith("WARNING: web/b: hangs");
-    assertThat(MESSAGES.of(Format.ALERTMANAGER, notices, NOW_MILLIS))
+    assertThat(body(MESSAGES, Format.TEXT, notices)).startsWith("WARNING: web/b: hangs");
+    assertThat(body(MESSAGES, Format.ALERTMANAGER, notices))
         .contains("\"severity\":\"warning\"");
   }
 
@@ -188,7 +198,7 @@ class ReceiverMessagesTest {
             new Notification(
                 Update.OPENED, notice(Update.OPENED, "db", "silent", "").alert(), true));
     assertThat(
-            new JsonArray(MESSAGES.of(Format.ALERTMANAGER, notices, NOW_MILLIS))
+            new JsonArray(body(MESSAGES, Format.ALERTMANAGER, notices))
                 .stream()
                     .map(JsonObject.class::cast)
                     .map(one ->
@@ -202,7 +212,7 @@ class ReceiverMessagesTest {
   void shouldGiveAlertmanagerTheTimesOfTheWallClock() {
     var notices = List.of(notice(Update.OPENED, "db", "silent", ""));
     assertThat(
-            new ReceiverMessages("c", "", 3_600_000).of(Format.ALERTMANAGER, notices, NOW_MILLIS))
+            body(new ReceiverMessages("c", "", 3_600_000), Format.ALERTMANAGER, notices))
         .contains("\"startsAt\":\"1970-01-01T01:01:00Z\"", "\"endsAt\":\"1970-01-01T01:25:00Z\"");
   }
 
@@ -211,7 +221,7 @@ class ReceiverMessagesTest {
   void shouldTellAlertmanagerWhenTheAlertEnds(Update news, String minute) {
     var notices = List.of(notice(news, "shop/a b", "exit code 2", "disk full"));
     JsonObject alert =
-        new JsonArray(MESSAGES.of(Format.ALERTMANAGER, notices, NOW_MILLIS)).getJsonObject(0);
+        new JsonArray(body(MESSAGES, Format.ALERTMANAGER, notices)).getJsonObject(0);
     assertThat(alert.getString("endsAt")).isEqualTo("1970-01-01T00:" + minute + ":00Z");
     assertThat(alert.getJsonObject("labels").getMap())
         .containsEntry("id", "shop/a b")

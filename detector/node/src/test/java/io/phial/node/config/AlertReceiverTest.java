@@ -40,6 +40,26 @@ class AlertReceiverTest {
     assertThat(receiver.url().uri().getPath()).isEqualTo(path);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "https://discord.com/api/webhooks/1/t, discord, /api/v10/webhooks/1/t?wait=true",
+    "https://discordapp.com/api/webhooks/1/t/slack?thread_id=2&wait=false, discord,"
+        + " /api/v10/webhooks/1/t?wait=true&thread_id=2",
+    "https://a.logic.azure.com/workflows/1/triggers/manual/paths/invoke?sig=%2F, teams,"
+        + " /workflows/1/triggers/manual/paths/invoke?sig=%2F",
+    "https://a.webhook.office.com/webhookb2/1, teams, /webhookb2/1",
+    "https://api.telegram.org/bot1:t/sendMessage?chat_id=@a, telegram, /bot1:t/sendMessage?chat_id=@a",
+    "https://events.pagerduty.com/integration/s3cret00s3cret00s3cret00s3cret00/enqueue, pagerduty, /v2/enqueue",
+    "https://events.eu.pagerduty.com routing-key=s3cret00s3cret00s3cret00s3cret00, pagerduty, /v2/enqueue"
+  })
+  void shouldKnowTheUrlsOfHostedServices(String text, String format, String target)
+      throws ConfigException {
+    AlertReceiver receiver = receivers(text).getFirst();
+    assertThat(receiver.format().word()).isEqualTo(format);
+    assertThat(receiver.url().target()).isEqualTo(target);
+    assertThat(load("alerts.receivers", text).toString()).doesNotContain("s3cret");
+  }
+
   @Test
   void shouldReadSeveralReceiversWithTheirOptions() throws ConfigException {
     List<AlertReceiver> all =
@@ -84,6 +104,8 @@ class AlertReceiverTest {
         "http://a/s3cret format=mail",
         "http://a/s3cret prefx=shop/",
         "http://a/ header=s3cret",
+        "https://api.telegram.org/bot1:s3cret/sendMessage",
+        "https://events.pagerduty.com/v2/enqueue routing-key=s3cret",
         "x http://a/s3cret, x http://b/"
       })
   void shouldRefuseAMistakeWithoutQuotingIt(String text) {

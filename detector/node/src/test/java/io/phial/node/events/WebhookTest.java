@@ -29,6 +29,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -50,6 +51,7 @@ class WebhookTest {
   private final AtomicInteger failing = new AtomicInteger();
   private final AtomicInteger hanging = new AtomicInteger();
   private final List<Long> askedNanos = new CopyOnWriteArrayList<>();
+  private volatile Predicate<String> isRefused = body -> false;
   private volatile String retryAfter = "";
   private final List<VerdictEvent> dead = new CopyOnWriteArrayList<>();
   private volatile boolean isListWhole = true;
@@ -79,6 +81,10 @@ class WebhookTest {
                       askedNanos.add(System.nanoTime());
                       request.response().putHeader("retry-after", retryAfter);
                       if (hanging.getAndUpdate(n -> Math.max(0, n - 1)) > 0) {
+                        return;
+                      }
+                      if (isRefused.test(body.toString())) {
+                        request.response().setStatusCode(400).end();
                         return;
                       }
                       boolean fails = failing.getAndUpdate(n -> Math.max(0, n - 1)) > 0;
@@ -199,6 +205,27 @@ class WebhookTest {
 
   private double count(String meter) {
     return meters.get(meter).counter().count();
+  }
+
+  @Test
+  void shouldSkipOnlyTheEventThatTheReceiverRefuses() throws Exception {
+    isRefused = body -> body.contains("\"at\":2,");
+    List.of(1, 2, 3).forEach(this::append);
+
+    until(() -> bodies.toString().contains("\"at\":3,"));
+
+    assertThat(received()).containsExactly(1L, 3L);
+    assertThat(bodies.getLast()).startsWith("{\"missed\":1,");
+  }
+
+  @Test
+  void shouldSkipNoEventWhileTheReceiverRefusesEverything() throws Exception {
+    isRefused = body -> askedNanos.size() < 9;
+    List.of(1, 2).forEach(this::append);
+
+    until(() -> bodies.toString().contains("\"at\":2,"));
+
+    assertThat(received()).containsExactly(1L, 2L);
   }
 
   @Test

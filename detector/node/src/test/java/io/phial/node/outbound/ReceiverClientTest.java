@@ -3,6 +3,7 @@ package io.phial.node.outbound;
 import static io.phial.node.api.ApiFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.common.Secret;
 import io.phial.node.config.Url;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -27,7 +28,7 @@ class ReceiverClientTest {
   }
 
   private ReceiverClient.Answer post(String url) {
-    var receiver = new ReceiverClient(vertx, Url.parseWithUser(url), Duration.ofSeconds(5));
+    var receiver = new ReceiverClient(vertx, Url.parseWithUser(url), Duration.ofSeconds(5), List.of(Secret.of("Bearer hush-key")));
     return await(receiver.post(Map.of(), Buffer.buffer("hello")));
   }
 
@@ -66,6 +67,44 @@ class ReceiverClientTest {
     int port = await(server.listen(0, "127.0.0.1")).actualPort();
     assertThat(post("http://127.0.0.1:" + port + "/hush").text())
         .isEqualTo("the answer is not HTTP");
+  }
+
+  private String answering(int status, String body) {
+    HttpServer server =
+        vertx.createHttpServer().requestHandler(it -> it.response().setStatusCode(status).end(body));
+    return "127.0.0.1:" + await(server.listen(0, "127.0.0.1")).actualPort();
+  }
+
+  @Test
+  void shouldShowTheStartOfARefusalInOneLineWithoutSecrets() {
+    String body = "too long\r\n\u001b[2J \\/bot12345%3AhushA?sig=hushB hushC hush-key " + "x ".repeat(9_000);
+    ReceiverClient.Answer answer =
+        post("http://ann:hushC@" + answering(400, body) + "/bot12345:hushA?sig=hushB");
+    assertThat(answer.isRefusal()).isTrue();
+    assertThat(answer.text())
+        .startsWith("HTTP status 400: too long ?[2J")
+        .doesNotContain("hush", "12345")
+        .hasSizeLessThan(250);
+  }
+
+  @Test
+  void shouldShowNoHalfOfASecretAtTheEndOfWhatItReads() {
+    String server = answering(400, " ".repeat(4_090) + "hushhushhush");
+    assertThat(post("http://" + server + "/hushhushhush").text()).isEqualTo("HTTP status 400");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          {"message": "You are being rate limited.", "retry_after": 64.57} | 65000
+          {"ok":false,"error_code":429,"parameters":{"retry_after":35}} | 35000
+          """)
+  void shouldReadAPauseFromTheBody(String body, long millis) {
+    ReceiverClient.Answer answer = post("http://" + answering(429, body));
+    assertThat(answer.retryAfterMillis()).isEqualTo(millis);
+    assertThat(answer.isRefusal()).isFalse();
   }
 
   @Test

@@ -90,7 +90,7 @@ export class Setup {
       {
         title: "Receivers",
         action: button("Send a test alert", !this.#isTesting, () => this.#test()),
-        about: "The chats that are notified of alerts. The setting alerts.receivers lists them.",
+        about: "The chats and pagers that are notified of alerts. The setting alerts.receivers lists them.",
       },
       h(
         "div",
