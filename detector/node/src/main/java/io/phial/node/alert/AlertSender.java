@@ -235,7 +235,7 @@ public final class AlertSender {
 
   /** Completes when the {@link #state} covers all messages that have gone out so far. */
   synchronized Future<?> answered() {
-    return Future.join(states.values().stream().map(it -> it.lastRequest).toList());
+    return Future.join(states.values().stream().map(it -> Future.join(it.lastRequest, it.lastRepeatOfEnds)).toList());
   }
 
   /**
