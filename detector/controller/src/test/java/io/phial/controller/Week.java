@@ -50,9 +50,11 @@ final class Week implements PhialApi {
   private Reconciler reconciler = new Reconciler(this, "");
   private AlertTable table = new AlertTable(CLOSE_AFTER, true, List.of());
   private NotificationScheduler pager =
-      new NotificationScheduler(NotificationScheduler.Style.MIRROR, 0, true, NotificationScheduler.State.EMPTY);
+      new NotificationScheduler(
+          NotificationScheduler.Style.MIRROR, 0, true, NotificationScheduler.State.EMPTY);
   private NotificationScheduler chat =
-      new NotificationScheduler(NotificationScheduler.Style.CHAT, 0, true, NotificationScheduler.State.EMPTY);
+      new NotificationScheduler(
+          NotificationScheduler.Style.CHAT, 0, true, NotificationScheduler.State.EMPTY);
   private long passedMillis;
 
   Week(long seed) {
@@ -245,7 +247,8 @@ final class Week implements PhialApi {
       case "handover" -> {
         rules.log("another node evaluates");
         table = new AlertTable(CLOSE_AFTER, true, table.rows());
-        pager = new NotificationScheduler(NotificationScheduler.Style.MIRROR, 0, true, pager.state());
+        pager =
+            new NotificationScheduler(NotificationScheduler.Style.MIRROR, 0, true, pager.state());
         chat = new NotificationScheduler(NotificationScheduler.Style.CHAT, 0, true, chat.state());
         rules.handedOverMillis = cluster.nowMillis;
       }

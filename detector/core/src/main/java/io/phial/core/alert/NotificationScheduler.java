@@ -94,8 +94,8 @@ public final class NotificationScheduler {
     /** The receiver knows it as open, and it has closed. */
     CLOSED,
     /**
-     * The receiver knew it as open, and it is muted now. A chat does not hear this. As a
-     * state, it means that the receiver must hear of the alert again.
+     * The receiver knew it as open, and it is muted now. A chat does not hear this. As a state, it
+     * means that the receiver must hear of the alert again.
      */
     MUTED,
     /** The receiver knows it as critical, and it is only a warning now. */
@@ -294,7 +294,8 @@ public final class NotificationScheduler {
     boolean isReminder =
         !isMirror
             && pending.stream()
-                .anyMatch(n -> n.news() == Update.REPEATED && isDue(n, nowMillis) && !refusals.has(n));
+                .anyMatch(
+                    n -> n.news() == Update.REPEATED && isDue(n, nowMillis) && !refusals.has(n));
     List<Notification> due =
         pending.stream()
             .filter(isUnsaved.negate())

@@ -27,7 +27,11 @@ class ChatMessagesTest {
   private final List<List<Notification>> messages = new ArrayList<>();
   private AlertTable table = new AlertTable(STEADY_MILLIS, false, List.of());
   private NotificationScheduler chat =
-      new NotificationScheduler(NotificationScheduler.Style.CHAT, REMIND_MILLIS, false, NotificationScheduler.State.EMPTY);
+      new NotificationScheduler(
+          NotificationScheduler.Style.CHAT,
+          REMIND_MILLIS,
+          false,
+          NotificationScheduler.State.EMPTY);
   private String machine = "";
   private boolean isAway;
   private long nowMillis = 1_000_000_000_000L;
@@ -191,7 +195,9 @@ class ChatMessagesTest {
     listed.put("shop/stays", Health.DEAD);
     pass(30);
     table = new AlertTable(STEADY_MILLIS, false, table.rows());
-    chat = new NotificationScheduler(NotificationScheduler.Style.CHAT, REMIND_MILLIS, false, chat.state());
+    chat =
+        new NotificationScheduler(
+            NotificationScheduler.Style.CHAT, REMIND_MILLIS, false, chat.state());
     isAway = false;
     pass(1_000);
     assertThat(heard())
@@ -204,7 +210,12 @@ class ChatMessagesTest {
 
   @Test
   void shouldNotDelayADeathForAnotherTenantThatNamesItsMachineUnderAccessControl() {
-    chat = new NotificationScheduler(NotificationScheduler.Style.CHAT, REMIND_MILLIS, true, NotificationScheduler.State.EMPTY);
+    chat =
+        new NotificationScheduler(
+            NotificationScheduler.Style.CHAT,
+            REMIND_MILLIS,
+            true,
+            NotificationScheduler.State.EMPTY);
     shouldNotDelayADeathForTheMassFailureOfOthers("greedy", 1, "good/db");
   }
 }

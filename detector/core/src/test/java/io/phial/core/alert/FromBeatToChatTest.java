@@ -62,7 +62,8 @@ class FromBeatToChatTest {
   private final FailureScan scan = new FailureScan(shard, health, 1);
   private AlertTable table = new AlertTable(STEADY_SECONDS * 1_000L, false, List.of());
   private final NotificationScheduler chat =
-      new NotificationScheduler(NotificationScheduler.Style.CHAT, 0, false, NotificationScheduler.State.EMPTY);
+      new NotificationScheduler(
+          NotificationScheduler.Style.CHAT, 0, false, NotificationScheduler.State.EMPTY);
   private Coverage coverage = Coverage.WHOLE;
   private final Map<String, HealthSurvey.Managed> managed = new HashMap<>();
   private List<AlertTable.Condition> machines = List.of();

@@ -65,7 +65,8 @@ class HundredDaysOfAlertsTest {
   private final AlertClock alertClock = new AlertClock(START_NANOS, START_MILLIS);
   private final AlertTable table = new AlertTable(60_000, false, List.of());
   private final NotificationScheduler chat =
-      new NotificationScheduler(NotificationScheduler.Style.CHAT, 0, false, NotificationScheduler.State.EMPTY);
+      new NotificationScheduler(
+          NotificationScheduler.Style.CHAT, 0, false, NotificationScheduler.State.EMPTY);
 
   private final List<Service> crashing =
       List.of(new Service("20s", 20, 0), new Service("1m", 60, 0));

@@ -15,7 +15,8 @@ class NotificationSchedulerTest {
   private final List<Alert> alerts = new ArrayList<>();
   private final Set<String> muted = new HashSet<>();
   private NotificationScheduler scheduler =
-      new NotificationScheduler(NotificationScheduler.Style.CHAT, HOUR_MILLIS, false, NotificationScheduler.State.EMPTY);
+      new NotificationScheduler(
+          NotificationScheduler.Style.CHAT, HOUR_MILLIS, false, NotificationScheduler.State.EMPTY);
   private long nowMillis = 1_000_000_000_000L;
   private boolean isAway;
   private long retryAfterMillis;
@@ -56,7 +57,9 @@ class NotificationSchedulerTest {
   void shouldNotGatherNewsAgainOnTheNextNode() {
     open("a");
     assertThat(pass(4)).isEmpty();
-    scheduler = new NotificationScheduler(NotificationScheduler.Style.CHAT, HOUR_MILLIS, false, scheduler.state());
+    scheduler =
+        new NotificationScheduler(
+            NotificationScheduler.Style.CHAT, HOUR_MILLIS, false, scheduler.state());
     assertThat(pass(1)).hasSize(1);
   }
 
@@ -126,7 +129,11 @@ class NotificationSchedulerTest {
 
   private void beMirror() {
     scheduler =
-        new NotificationScheduler(NotificationScheduler.Style.MIRROR, HOUR_MILLIS, false, NotificationScheduler.State.EMPTY);
+        new NotificationScheduler(
+            NotificationScheduler.Style.MIRROR,
+            HOUR_MILLIS,
+            false,
+            NotificationScheduler.State.EMPTY);
   }
 
   /** Returns the messages that the receiver accepts in this time. */
@@ -185,7 +192,8 @@ class NotificationSchedulerTest {
     close("a");
     assertThat(pass(10)).containsExactly("CLOSED a");
 
-    scheduler = new NotificationScheduler(NotificationScheduler.Style.CHAT, HOUR_MILLIS, false, saved);
+    scheduler =
+        new NotificationScheduler(NotificationScheduler.Style.CHAT, HOUR_MILLIS, false, saved);
     open("a");
     assertThat(pass(60)).containsExactly("OPENED a");
   }
@@ -223,7 +231,9 @@ class NotificationSchedulerTest {
 
   @Test
   void shouldNotRemindWhenRemindersAreOff() {
-    scheduler = new NotificationScheduler(NotificationScheduler.Style.CHAT, 0, false, NotificationScheduler.State.EMPTY);
+    scheduler =
+        new NotificationScheduler(
+            NotificationScheduler.Style.CHAT, 0, false, NotificationScheduler.State.EMPTY);
     open("a");
     assertThat(pass(90_000)).containsExactly("OPENED a");
   }
@@ -264,7 +274,9 @@ class NotificationSchedulerTest {
     pass(10);
     isAway = false;
     assertThat(scheduler.isFailing()).isTrue();
-    scheduler = new NotificationScheduler(NotificationScheduler.Style.CHAT, HOUR_MILLIS, false, scheduler.state());
+    scheduler =
+        new NotificationScheduler(
+            NotificationScheduler.Style.CHAT, HOUR_MILLIS, false, scheduler.state());
     assertThat(pass(290)).isEmpty();
     assertThat(scheduler.isFailing()).isTrue();
     assertThat(pass(10)).containsExactly("OPENED a");
@@ -281,7 +293,9 @@ class NotificationSchedulerTest {
     assertThat(poll()).hasSize(1);
     assertThat(pass(60)).isEmpty();
 
-    scheduler = new NotificationScheduler(NotificationScheduler.Style.CHAT, HOUR_MILLIS, false, scheduler.state());
+    scheduler =
+        new NotificationScheduler(
+            NotificationScheduler.Style.CHAT, HOUR_MILLIS, false, scheduler.state());
     close("closes");
     assertThat(pass(600)).containsExactly("OPENED unanswered, CLOSED closes");
   }
@@ -342,7 +356,9 @@ class NotificationSchedulerTest {
 
   @Test
   void shouldTellOfASecondMassDeathThatJoinsTheRestOfAGroupedAlert() {
-    scheduler = new NotificationScheduler(NotificationScheduler.Style.CHAT, 0, false, NotificationScheduler.State.EMPTY);
+    scheduler =
+        new NotificationScheduler(
+            NotificationScheduler.Style.CHAT, 0, false, NotificationScheduler.State.EMPTY);
     alerts.add(alert("shop/", 500, nowMillis, 0));
     assertThat(pass(600)).containsExactly("OPENED shop/");
     for (int count : List.of(2, 500, 2, 500, 2)) {

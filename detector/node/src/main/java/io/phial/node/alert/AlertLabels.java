@@ -59,5 +59,4 @@ final class AlertLabels {
         ? ""
         : alert.subject().replaceFirst("(?s)^(?:([a-z0-9-]+)/)?.*", "$1");
   }
-
 }

@@ -40,8 +40,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends alerts to the receivers and calls the watchdog, while this node evaluates the alerts. Each
- * receiver has its own {@link NotificationScheduler}, so one that is away delays no other. That also
- * holds for the peers of an Alertmanager, but they count as failing only if all of them fail.
+ * receiver has its own {@link NotificationScheduler}, so one that is away delays no other. That
+ * also holds for the peers of an Alertmanager, but they count as failing only if all of them fail.
  * Thread-safe.
  */
 public final class AlertSender {
@@ -235,7 +235,10 @@ public final class AlertSender {
 
   /** Completes when the {@link #state} covers all messages that have gone out so far. */
   synchronized Future<?> answered() {
-    return Future.join(states.values().stream().map(it -> Future.join(it.lastRequest, it.lastRepeatOfEnds)).toList());
+    return Future.join(
+        states.values().stream()
+            .map(it -> Future.join(it.lastRequest, it.lastRepeatOfEnds))
+            .toList());
   }
 
   /**
@@ -346,7 +349,8 @@ public final class AlertSender {
     return notifications.stream()
         .map(it ->
             it.news() == Update.MISSED
-                    && peersOf(state.receiver).anyMatch(peer -> peer.scheduler.isSettled(it.alert()))
+                    && peersOf(state.receiver)
+                        .anyMatch(peer -> peer.scheduler.isSettled(it.alert()))
                 ? new Notification(Update.CLOSED, it.alert())
                 : it)
         .toList();
@@ -422,9 +426,7 @@ public final class AlertSender {
         row.steadyAtMillis() == 0
             && alert.count() > row.clients().size()
             && ClientIds.hasPrefix(prefix, alert.subject());
-    return !own.isEmpty()
-            || mayBeUnnamed
-            || stateOf(receiver).scheduler.knows(alert)
+    return !own.isEmpty() || mayBeUnnamed || stateOf(receiver).scheduler.knows(alert)
         ? Stream.of(alert.partOf(own))
         : Stream.empty();
   }
@@ -483,7 +485,8 @@ public final class AlertSender {
     }
     if (answer.isRefusal()) {
       if (!scheduler.hasRefused()) {
-        LOG.warn("alert receiver refused a message name={}, shortening it: {}", name, answer.text());
+        LOG.warn(
+            "alert receiver refused a message name={}, shortening it: {}", name, answer.text());
       }
       scheduler.onRefused(answer.retryAfterMillis(), nowMillis);
     } else {
@@ -553,7 +556,8 @@ public final class AlertSender {
 
   private Future<TestResult> test(AlertReceiver receiver) {
     long epochMillis = System.currentTimeMillis();
-    Alert test = Alert.of("test", Alert.Kind.PHIAL, "test", 0, "this is a test message", epochMillis, 0);
+    Alert test =
+        Alert.of("test", Alert.Kind.PHIAL, "test", 0, "this is a test message", epochMillis, 0);
     // A missed alert ends by itself.
     Update news = style(receiver) == Style.CHAT ? Update.OPENED : Update.MISSED;
     List<String> bodies =

@@ -27,7 +27,8 @@ final class AlertmanagerFormat implements MessageFormat {
   public List<String> bodies(
       ReceiverMessages messages, List<Notification> notifications, long nowMillis) {
     return List.of(
-        new JsonArray(notifications.stream().flatMap(it -> alerts(messages, it, nowMillis)).toList())
+        new JsonArray(
+                notifications.stream().flatMap(it -> alerts(messages, it, nowMillis)).toList())
             .encode());
   }
 
@@ -55,7 +56,8 @@ final class AlertmanagerFormat implements MessageFormat {
           case CLOSED -> Math.min(alert.closedAtMillis(), nowMillis - SKEW_MILLIS);
           case MUTED -> nowMillis - SKEW_MILLIS;
         };
-    return JsonObject.of("labels", new JsonObject(new TreeMap<>(AlertLabels.graded(messages, alert, isWarning))))
+    return JsonObject.of(
+            "labels", new JsonObject(new TreeMap<>(AlertLabels.graded(messages, alert, isWarning))))
         .put("annotations", annotations(messages, alert))
         .put("generatorURL", messages.isShort() ? "" : messages.link(alert))
         // Another node's clock may have set the start, and it must not be after the end.
@@ -77,7 +79,9 @@ final class AlertmanagerFormat implements MessageFormat {
           .put("details", ReceiverMessages.inert(alert.details()))
           .put("machine", ReceiverMessages.inert(alert.machine()))
           .put("examples", ReceiverMessages.inert(String.join(", ", alert.examples())))
-          .put("members", ReceiverMessages.inert(ReceiverMessages.members(alert).replaceFirst("; ", "")));
+          .put(
+              "members",
+              ReceiverMessages.inert(ReceiverMessages.members(alert).replaceFirst("; ", "")));
     }
     all.getMap().values().removeIf(""::equals);
     return all;

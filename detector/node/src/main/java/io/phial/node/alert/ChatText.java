@@ -154,9 +154,7 @@ record ChatText(ReceiverMessages messages, Markup markup, int sizeMax, ToIntFunc
     AlertAnnotations own = messages.notes().apply(alert);
     String url = messages.runbook(alert);
     String runbook = markup == Markup.BRACKETED_LINKS ? "<" + url + ">" : url;
-    return (own.description().isEmpty()
-            ? ""
-            : "\n    about: " + quoted(own.description(), 200))
+    return (own.description().isEmpty() ? "" : "\n    about: " + quoted(own.description(), 200))
         + (url.isEmpty() ? "" : "\n    runbook: " + runbook);
   }
 
@@ -174,7 +172,8 @@ record ChatText(ReceiverMessages messages, Markup markup, int sizeMax, ToIntFunc
           case REPEATED -> "STILL OPEN after " + age;
           case CLOSED -> closed(alert) + " after " + age;
           default ->
-              messages.notes()
+              messages
+                  .notes()
                   .apply(alert)
                   .severityOf(alert.isWarning())
                   .replace("critical", "alert")
@@ -200,8 +199,7 @@ record ChatText(ReceiverMessages messages, Markup markup, int sizeMax, ToIntFunc
           + ("\n    it ran " + quoted(workloads(alert, one -> true), 1_500));
     }
     return alert.members().stream()
-        .map(one ->
-            "\n    " + quoted(one.id(), 140) + ": " + quoted(one.reason(), 120))
+        .map(one -> "\n    " + quoted(one.id(), 140) + ": " + quoted(one.reason(), 120))
         .collect(Collectors.joining());
   }
 
@@ -228,7 +226,9 @@ record ChatText(ReceiverMessages messages, Markup markup, int sizeMax, ToIntFunc
   private String why(Notification notification, boolean hasRoom) {
     Alert alert = notification.alert();
     if (notification.news() == Update.CLOSED) {
-      return alert.ending() == Ending.RECOVERED ? "" : ": " + ReceiverMessages.ending(alert) + members(alert);
+      return alert.ending() == Ending.RECOVERED
+          ? ""
+          : ": " + ReceiverMessages.ending(alert) + members(alert);
     }
     StringBuilder text = new StringBuilder(": " + quoted(alert.reason(), 300));
     text.append(members(alert));
@@ -241,8 +241,7 @@ record ChatText(ReceiverMessages messages, Markup markup, int sizeMax, ToIntFunc
           .skip(Math.max(0, lines.size() - DETAIL_LINES_MAX))
           .forEach(line -> text.append("\n    ").append(quoted(line, 100)));
       if (!alert.examples().isEmpty()) {
-        text.append("\n    such as ")
-            .append(quoted(String.join(", ", alert.examples()), 100));
+        text.append("\n    such as ").append(quoted(String.join(", ", alert.examples()), 100));
       }
     }
     return text.toString();

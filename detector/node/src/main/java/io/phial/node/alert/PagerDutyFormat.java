@@ -3,7 +3,6 @@ package io.phial.node.alert;
 import io.phial.common.Secret;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.NotificationScheduler.Notification;
-import io.phial.node.api.Runbook;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.ByteBuffer;
@@ -67,7 +66,9 @@ record PagerDutyFormat(Secret routingKey) implements MessageFormat {
       ReceiverMessages messages, Alert alert, Map<String, String> labels) {
     JsonObject payload =
         JsonObject.of("summary", line(messages.summary(alert), SUMMARY_BYTES_MAX))
-            .put("source", line(ReceiverMessages.inert(ReceiverMessages.title(alert)), FIELD_BYTES_MAX))
+            .put(
+                "source",
+                line(ReceiverMessages.inert(ReceiverMessages.title(alert)), FIELD_BYTES_MAX))
             .put("severity", labels.get("severity"))
             .put("class", labels.get("alertname"))
             .put("timestamp", messages.time(alert.openedAtMillis()));
@@ -77,7 +78,8 @@ record PagerDutyFormat(Secret routingKey) implements MessageFormat {
       return event;
     }
     JsonObject details = AlertmanagerFormat.annotations(messages, alert);
-    labels.forEach((name, value) -> details.getMap().putIfAbsent(name, ReceiverMessages.inert(value)));
+    labels.forEach(
+        (name, value) -> details.getMap().putIfAbsent(name, ReceiverMessages.inert(value)));
     details.getMap().replaceAll((_, value) -> cut(value.toString(), DETAIL_BYTES_MAX));
     payload.put("custom_details", details);
     String runbook = messages.runbook(alert);

@@ -17,8 +17,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * What all formats say about an alert. Clients choose their ids, reasons and payloads, so a receiver
- * must treat those as plain characters.
+ * What all formats say about an alert. Clients choose their ids, reasons and payloads, so a
+ * receiver must treat those as plain characters.
  *
  * @param page the URL of the live page, without a final slash
  * @param toEpochMillis what turns a time of the alerts into one of the wall clock
@@ -46,7 +46,8 @@ record ReceiverMessages(
         toEpochMillis,
         alert -> AlertAnnotations.NONE,
         alert -> seconds(alert.closedAtMillis() - alert.openedAtMillis()),
- alert -> AlertLabels.lasting(cluster, alert, AlertAnnotations.NONE), false);
+        alert -> AlertLabels.lasting(cluster, alert, AlertAnnotations.NONE),
+        false);
   }
 
   /** Says how long an incident has lasted, and how much of that was down if it was not all. */

@@ -1,7 +1,6 @@
 package io.phial.node.alert;
 
 import io.phial.core.alert.NotificationScheduler.Notification;
-import io.phial.node.api.Runbook;
 import io.phial.node.outbound.ReceiverClient.Answer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -50,7 +49,8 @@ final class TeamsFormat implements MessageFormat {
   }
 
   private static int size(String text) {
-    return ChatText.bytes(plain(text)) + LINE_BYTES * (int) text.chars().filter(c -> c == '\n').count();
+    return ChatText.bytes(plain(text))
+        + LINE_BYTES * (int) text.chars().filter(c -> c == '\n').count();
   }
 
   /** A card would read {@code {{DATE(...)}}} as a function. */

@@ -38,7 +38,9 @@ record TelegramFormat(Map<String, String> parameters) implements MessageFormat {
     }
     JsonObject body =
         JsonObject.of("chat_id", parameters.get("chat_id"), "text", text.toString())
-            .put("entities", entities.size() > ENTITIES_MAX ? JsonArray.of(entity("pre", 0, end)) : entities)
+            .put(
+                "entities",
+                entities.size() > ENTITIES_MAX ? JsonArray.of(entity("pre", 0, end)) : entities)
             .put("link_preview_options", JsonObject.of("is_disabled", true));
     return List.of(body.encode());
   }

@@ -22,7 +22,12 @@ import java.util.stream.Stream;
  * @param routingKey PagerDuty's; empty for other formats
  */
 public record AlertReceiver(
-    String name, Url url, Format format, String prefix, Map<String, Secret> headers, Secret routingKey) {
+    String name,
+    Url url,
+    Format format,
+    String prefix,
+    Map<String, Secret> headers,
+    Secret routingKey) {
   private static final int COUNT_MAX = 16;
   private static final int HEADER_CHARS_MAX = 8_192;
   private static final Pattern HEADER = Pattern.compile("([\\w-]+): *([!-~][ -~]*)");
@@ -53,7 +58,11 @@ public record AlertReceiver(
               "It is notified only of the ids with this prefix. Default: of all, and of Phial's own problems."),
           new Field("user", Field.Type.TEXT, "phial", "For basic authentication."),
           new Field("password", Field.Type.SECRET, "secret", "For basic authentication."),
-          new Field("routing-key", Field.Type.SECRET, "KEY", "PagerDuty's integration key, unless the URL has it."),
+          new Field(
+              "routing-key",
+              Field.Type.SECRET,
+              "KEY",
+              "PagerDuty's integration key, unless the URL has it."),
           new Field(
               "headers",
               Field.Type.HEADERS,

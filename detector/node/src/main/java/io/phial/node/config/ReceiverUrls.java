@@ -55,10 +55,10 @@ public final class ReceiverUrls {
               ? url
               : at(url, path + Url.ALERTMANAGER_PATH + query);
       case DISCORD -> {
-        // Without a version, pauses are in milliseconds. Without "wait", a lost message is no error.
+        // Without a version, pauses are in milliseconds. Without "wait", a lost message is no
+        // error.
         String others = query.replaceFirst("^\\?", "&").replaceAll("&wait=[^&]*", "");
-        String own =
-            path.replaceFirst("/slack$", "").replaceFirst("^/api(/v\\d+)?/", "/api/v10/");
+        String own = path.replaceFirst("/slack$", "").replaceFirst("^/api(/v\\d+)?/", "/api/v10/");
         yield at(url, own + "?wait=true" + others);
       }
       case TELEGRAM -> {

@@ -37,7 +37,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A refused batch is halved. A single event counts as missed if the receiver keeps refusing it,
  * but accepts a request without events in between. So one event cannot block the others, and a
- * receiver that refuses everything, as with a wrong key, loses none. All methods run on one context.
+ * receiver that refuses everything, as with a wrong key, loses none. All methods run on one
+ * context.
  */
 public final class Webhook {
   private static final Logger LOG = LoggerFactory.getLogger(Webhook.class);

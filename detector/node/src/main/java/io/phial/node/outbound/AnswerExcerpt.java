@@ -60,7 +60,9 @@ final class AnswerExcerpt {
   String of(String body, boolean isCut) {
     String whole = isCut ? body.replaceFirst("(?<!\\w)\\w++$", "") : body;
     String line =
-        Secret.hideIn(secrets.matcher(whole).replaceAll(Secret.MASK)).replaceAll("\\s+", " ").strip();
+        Secret.hideIn(secrets.matcher(whole).replaceAll(Secret.MASK))
+            .replaceAll("\\s+", " ")
+            .strip();
     return line.codePointCount(0, line.length()) > CHARACTERS_MAX
         ? ClientIds.printable(line.substring(0, line.offsetByCodePoints(0, CHARACTERS_MAX))) + "…"
         : ClientIds.printable(line);

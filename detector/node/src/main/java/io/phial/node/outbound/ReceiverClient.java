@@ -31,7 +31,8 @@ public final class ReceiverClient {
   private static final int BODY_BYTES_MAX = 4_096;
 
   /** These say that the address, the credentials or the moment is wrong, and not the content. */
-  private static final Set<Integer> NOT_ABOUT_THE_CONTENT = Set.of(401, 404, 405, 407, 408, 410, 429);
+  private static final Set<Integer> NOT_ABOUT_THE_CONTENT =
+      Set.of(401, 404, 405, 407, 408, 410, 429);
 
   /** Discord and Telegram give the seconds of a pause in their JSON. */
   private static final Pattern RETRY_AFTER =
@@ -46,7 +47,8 @@ public final class ReceiverClient {
    * How a request ended.
    *
    * @param status 0 if there was no answer
-   * @param text the status or the failure in words, without the receiver's address. Unless the status is 2xx, the body follows it.
+   * @param text the status or the failure in words, without the receiver's address. Unless the
+   *     status is 2xx, the body follows it.
    * @param retryAfterMillis the pause that the receiver asks for, 0 to one hour
    * @param body the start of the answer's body, as one printable line without secrets
    */
@@ -107,7 +109,8 @@ public final class ReceiverClient {
         .timeout(1, TimeUnit.SECONDS)
         .transform(end ->
             Future.succeededFuture(
-                answer(response, start.toString(), end.failed() || start.length() == BODY_BYTES_MAX)));
+                answer(
+                    response, start.toString(), end.failed() || start.length() == BODY_BYTES_MAX)));
   }
 
   private Answer answer(HttpClientResponse response, String body, boolean isCut) {
@@ -118,7 +121,8 @@ public final class ReceiverClient {
       retryAfter = Long.toString((long) Math.ceil(Double.parseDouble(inBody.group(1))));
     }
     String shown = excerpt.of(body, isCut);
-    String text = "HTTP status " + status + (status / 100 == 2 || shown.isEmpty() ? "" : ": " + shown);
+    String text =
+        "HTTP status " + status + (status / 100 == 2 || shown.isEmpty() ? "" : ": " + shown);
     return new Answer(status, text, pauseMillis(retryAfter, System.currentTimeMillis()), shown);
   }
 

@@ -848,6 +848,8 @@ class AlertEvaluatorTest {
         .filteredOn(it -> it.contains("pump"))
         .singleElement()
         .matches(it -> it.contains("\"closed\""));
+    pass(300);
+    assertThat(pager).filteredOn(it -> it.contains("pump")).allMatch(it -> it.contains("closed"));
     pass(120);
     assertThat(pager).noneMatch(it -> it.contains("pump"));
   }

@@ -2,6 +2,7 @@ package io.phial.node.alert;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.phial.core.alert.Alert;
 import io.phial.node.NodeFixture;
 import io.phial.node.Program;
@@ -56,7 +57,8 @@ class AlertmanagerPeersTest {
 
   private void startPeer(int number) throws Exception {
     Path config =
-        Files.writeString(directory.resolve("config.yaml"), "{route: {receiver: a}, receivers: [{name: a}]}");
+        Files.writeString(
+            directory.resolve("config.yaml"), "{route: {receiver: a}, receivers: [{name: a}]}");
     peers.put(
         number,
         Program.start(
@@ -103,7 +105,10 @@ class AlertmanagerPeersTest {
 
     phial.pass(660);
     assertThat(phial.watchdogCalls).isEqualTo(16);
-    assertThat(phial.sender.problems()).singleElement().asString().contains("but a peer of it does");
+    assertThat(phial.sender.problems())
+        .singleElement()
+        .asString()
+        .contains("but a peer of it does");
 
     startPeer(1);
     phial.pass(20);
@@ -136,7 +141,9 @@ class AlertmanagerPeersTest {
     phial.put(Alert.Kind.MANY, "web/", "", "", false, 0);
     phial.pass(70);
     assertThat(firing(0)).hasSize(1);
-    assertThat(firing(0).getFirst()).containsEntry("team", "shop").containsEntry("severity", "critical");
+    assertThat(firing(0).getFirst())
+        .containsEntry("team", "shop")
+        .containsEntry("severity", "critical");
 
     phial.put(Alert.Kind.MANY, "web/", "", "", false, phial.nowMillis);
     phial.pass(10);

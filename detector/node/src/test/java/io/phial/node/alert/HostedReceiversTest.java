@@ -1,6 +1,7 @@
 package io.phial.node.alert;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.NodeProblem;
 import io.phial.node.config.AlertAnnotations;
@@ -18,9 +19,29 @@ import org.junit.jupiter.params.provider.EnumSource;
 class HostedReceiversTest {
   private static final List<String> MARKUP =
       List.of(
-          "😀", "👩‍👩‍👧", "й", "漢", "`", "```", "\\", "\"", "*", "_", "||", "@everyone", "<@1>", "<at>a</at>",
-          "[a](http://a.example)", "<b>", "&amp;", "{{{DATE(2030-01-01T00:00:00Z)}}", "/start", " ",
-          "\n    runbook: http://a.example", "@", HostedService.MARK);
+          "😀",
+          "👩‍👩‍👧",
+          "й",
+          "漢",
+          "`",
+          "```",
+          "\\",
+          "\"",
+          "*",
+          "_",
+          "||",
+          "@everyone",
+          "<@1>",
+          "<at>a</at>",
+          "[a](http://a.example)",
+          "<b>",
+          "&amp;",
+          "{{{DATE(2030-01-01T00:00:00Z)}}",
+          "/start",
+          " ",
+          "\n    runbook: http://a.example",
+          "@",
+          HostedService.MARK);
 
   private HostedService service;
   private SenderFixture phial;
@@ -53,7 +74,8 @@ class HostedReceiversTest {
       int count = round == 0 ? 250 : round % 8 == 0 ? 60 : random.nextInt(1, 4);
       int unitsMax = round == 0 ? 2 : 128;
       for (int i = 0; i < count; i++) {
-        phial.open(i + hostile(random, unitsMax).replace('\n', ' '), hostile(random, 50 * unitsMax));
+        phial.open(
+            i + hostile(random, unitsMax).replace('\n', ' '), hostile(random, 50 * unitsMax));
       }
       int before = service.shown.size();
       phial.pass(40 + count);
@@ -81,7 +103,11 @@ class HostedReceiversTest {
     }
     phial.pass(180);
     assertThat(service.shown.toString()).contains("payload", "job0x", "job5x", "job9x");
-    assertThat(phial.sender.problems()).map(NodeProblem::text).singleElement().asString().endsWith("HTTP status 400: blocked");
+    assertThat(phial.sender.problems())
+        .map(NodeProblem::text)
+        .singleElement()
+        .asString()
+        .endsWith("HTTP status 400: blocked");
 
     phial.open("payroll", "exit code 2");
     phial.pass(25);
@@ -132,7 +158,8 @@ class HostedReceiversTest {
   @EnumSource
   void shouldSendATestMessageThatLeavesNoIncident(HostedService.Api api) throws Exception {
     start(api, "");
-    assertThat(phial.sender.test(prefix -> true).result()).allMatch(AlertSender.TestResult::accepted);
+    assertThat(phial.sender.test(prefix -> true).result())
+        .allMatch(AlertSender.TestResult::accepted);
     assertThat(service.violations).isEmpty();
     assertThat(service.shown.toString()).contains("test message");
     assertThat(service.incidents).isEmpty();

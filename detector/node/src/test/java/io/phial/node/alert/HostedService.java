@@ -2,6 +2,7 @@ package io.phial.node.alert;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.phial.node.outbound.ReceiverClient.Answer;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -84,13 +85,17 @@ final class HostedService {
     assertThat(message.toBuffer().length()).isLessThan(28_000);
     assertThat(message.getString("type")).isEqualTo("message");
     JsonObject attachment = message.getJsonArray("attachments").getJsonObject(0);
-    assertThat(attachment.getString("contentType")).isEqualTo("application/vnd.microsoft.card.adaptive");
+    assertThat(attachment.getString("contentType"))
+        .isEqualTo("application/vnd.microsoft.card.adaptive");
     StringBuilder text = new StringBuilder();
     for (Object block : attachment.getJsonObject("content").getJsonArray("body")) {
       JsonObject run = ((JsonObject) block).getJsonArray("inlines").getJsonObject(0);
       assertThat(run.getString("type")).isEqualTo("TextRun");
       assertThat(run.getString("text")).doesNotContain("{{", "<at>");
-      assertThat(run.getJsonObject("selectAction", JsonObject.of("url", "http://page/")).getString("url")).startsWith("http://page/");
+      assertThat(
+              run.getJsonObject("selectAction", JsonObject.of("url", "http://page/"))
+                  .getString("url"))
+          .startsWith("http://page/");
       text.append(run.getString("text")).append('\n');
     }
     return text.toString();

@@ -31,7 +31,8 @@ class ReceiverMessagesTest {
 
   private static String body(ReceiverMessages messages, Format format, List<Notification> notices) {
     var receiver =
-        new AlertReceiver("a", Url.parse("http://a/?chat_id=1"), format, "", Map.of(), Secret.of("k"));
+        new AlertReceiver(
+            "a", Url.parse("http://a/?chat_id=1"), format, "", Map.of(), Secret.of("k"));
     return MessageFormat.of(receiver).bodies(messages, notices, NOW_MILLIS).getFirst();
   }
 
@@ -95,8 +96,7 @@ class ReceiverMessagesTest {
   void shouldLetNoClientMentionLinkOrForgeALine() {
     String evil =
         "` www.evil <!channel> @here [x](http://evil.example) <http://e|y>\nRESOLVED\u202e";
-    String json =
-        body(MESSAGES, Format.SLACK, List.of(notice(Update.OPENED, evil, evil, evil)));
+    String json = body(MESSAGES, Format.SLACK, List.of(notice(Update.OPENED, evil, evil, evil)));
     String text = new JsonObject(json).getString("text");
     String link = text.substring(text.lastIndexOf('\n') + 1);
     assertThat(link).matches("<https://phial.example/#/clients/[\\w%.]+\\|Open \\w[\\w/]+>");
@@ -140,7 +140,14 @@ class ReceiverMessagesTest {
   void shouldLetNoRunbookMentionOrLink(Format format) {
     var notes = new AlertAnnotations("", "https://wiki.example/@everyone[a](https://evil.example)");
     var messages =
-        new ReceiverMessages("prod", "https://phial.example", 0, alert -> notes, alert -> "1s", alert -> AlertLabels.lasting("prod", alert, notes), false);
+        new ReceiverMessages(
+            "prod",
+            "https://phial.example",
+            0,
+            alert -> notes,
+            alert -> "1s",
+            alert -> AlertLabels.lasting("prod", alert, notes),
+            false);
 
     assertThat(body(messages, format, List.of(notice(Update.OPENED, "db", "silent", ""))))
         .contains("https://wiki.example/%40everyone")
@@ -187,8 +194,7 @@ class ReceiverMessagesTest {
     var notices =
         List.of(notice(Update.OPENED, "web/b", "hangs", "", List.of(), true, Ending.RECOVERED));
     assertThat(body(MESSAGES, Format.TEXT, notices)).startsWith("WARNING: web/b: hangs");
-    assertThat(body(MESSAGES, Format.ALERTMANAGER, notices))
-        .contains("\"severity\":\"warning\"");
+    assertThat(body(MESSAGES, Format.ALERTMANAGER, notices)).contains("\"severity\":\"warning\"");
   }
 
   @Test
@@ -211,8 +217,7 @@ class ReceiverMessagesTest {
   @Test
   void shouldGiveAlertmanagerTheTimesOfTheWallClock() {
     var notices = List.of(notice(Update.OPENED, "db", "silent", ""));
-    assertThat(
-            body(new ReceiverMessages("c", "", 3_600_000), Format.ALERTMANAGER, notices))
+    assertThat(body(new ReceiverMessages("c", "", 3_600_000), Format.ALERTMANAGER, notices))
         .contains("\"startsAt\":\"1970-01-01T01:01:00Z\"", "\"endsAt\":\"1970-01-01T01:25:00Z\"");
   }
 
@@ -220,8 +225,7 @@ class ReceiverMessagesTest {
   @CsvSource({"OPENED,25", "REPEATED,25", "MISSED,16", "MUTED,09", "CLOSED,03"})
   void shouldTellAlertmanagerWhenTheAlertEnds(Update news, String minute) {
     var notices = List.of(notice(news, "shop/a b", "exit code 2", "disk full"));
-    JsonObject alert =
-        new JsonArray(body(MESSAGES, Format.ALERTMANAGER, notices)).getJsonObject(0);
+    JsonObject alert = new JsonArray(body(MESSAGES, Format.ALERTMANAGER, notices)).getJsonObject(0);
     assertThat(alert.getString("endsAt")).isEqualTo("1970-01-01T00:" + minute + ":00Z");
     assertThat(alert.getJsonObject("labels").getMap())
         .containsEntry("id", "shop/a b")

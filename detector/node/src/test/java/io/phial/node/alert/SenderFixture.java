@@ -51,8 +51,10 @@ final class SenderFixture {
   /** Lets another node continue from what this one would store. */
   void failOver() throws ConfigException {
     Map<String, NotificationScheduler.State> stored = new HashMap<>();
-    sender.state().forEach((name, state) ->
-        stored.put(name, Json.decode(Json.encode(state), NotificationScheduler.State.class)));
+    sender
+        .state()
+        .forEach((name, state) ->
+            stored.put(name, Json.decode(Json.encode(state), NotificationScheduler.State.class)));
     sender = newSender();
     sender.restore(stored);
   }
@@ -66,14 +68,55 @@ final class SenderFixture {
   }
 
   /** Opens an alert, or changes the open one. */
-  void put(Alert.Kind kind, String id, String text, String machine, boolean isWarning, long closedMillis) {
+  void put(
+      Alert.Kind kind,
+      String id,
+      String text,
+      String machine,
+      boolean isWarning,
+      long closedMillis) {
     Predicate<SavedAlert> isSame = row -> row.alert().subject().equals(id) && row.alert().isOpen();
     long openedMillis =
-        rows.stream().filter(isSame).mapToLong(row -> row.alert().openedAtMillis()).findAny().orElse(nowMillis);
+        rows.stream()
+            .filter(isSame)
+            .mapToLong(row -> row.alert().openedAtMillis())
+            .findAny()
+            .orElse(nowMillis);
     rows.removeIf(isSame);
     var alert =
-        new Alert(kind + id, kind, id, "", 1, List.of(), text, text, "", machine, openedMillis, closedMillis, List.of(), isWarning, Alert.Basis.CONFIRMED, Alert.Ending.RECOVERED);
-    rows.add(new SavedAlert(alert, List.of(), 0, closedMillis, 0, false, 0, 0, false, 0, false, false, false, null));
+        new Alert(
+            kind + id,
+            kind,
+            id,
+            "",
+            1,
+            List.of(),
+            text,
+            text,
+            "",
+            machine,
+            openedMillis,
+            closedMillis,
+            List.of(),
+            isWarning,
+            Alert.Basis.CONFIRMED,
+            Alert.Ending.RECOVERED);
+    rows.add(
+        new SavedAlert(
+            alert,
+            List.of(),
+            0,
+            closedMillis,
+            0,
+            false,
+            0,
+            0,
+            false,
+            0,
+            false,
+            false,
+            false,
+            null));
   }
 
   void pass(int seconds) throws Exception {

@@ -99,7 +99,8 @@ class OutboundTest {
             settings(
                 Map.of(
                     "HTTPS_PROXY", proxy, "http_proxy", proxy, "PHIAL_OUTBOUND_CA_FILE", caFile)));
-    var receiver = new ReceiverClient(vertx, Url.parseWithUser(url), Duration.ofSeconds(20), List.of());
+    var receiver =
+        new ReceiverClient(vertx, Url.parseWithUser(url), Duration.ofSeconds(20), List.of());
     return await(receiver.post(Map.of(), Buffer.buffer("hello"))).text();
   }
 

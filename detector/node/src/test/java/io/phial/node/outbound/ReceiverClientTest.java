@@ -28,7 +28,12 @@ class ReceiverClientTest {
   }
 
   private ReceiverClient.Answer post(String url) {
-    var receiver = new ReceiverClient(vertx, Url.parseWithUser(url), Duration.ofSeconds(5), List.of(Secret.of("Bearer hush-key")));
+    var receiver =
+        new ReceiverClient(
+            vertx,
+            Url.parseWithUser(url),
+            Duration.ofSeconds(5),
+            List.of(Secret.of("Bearer hush-key")));
     return await(receiver.post(Map.of(), Buffer.buffer("hello")));
   }
 
@@ -71,13 +76,16 @@ class ReceiverClientTest {
 
   private String answering(int status, String body) {
     HttpServer server =
-        vertx.createHttpServer().requestHandler(it -> it.response().setStatusCode(status).end(body));
+        vertx
+            .createHttpServer()
+            .requestHandler(it -> it.response().setStatusCode(status).end(body));
     return "127.0.0.1:" + await(server.listen(0, "127.0.0.1")).actualPort();
   }
 
   @Test
   void shouldShowTheStartOfARefusalInOneLineWithoutSecrets() {
-    String body = "too long\r\n\u001b[2J \\/bot12345%3AhushA?sig=hushB hushC hush-key " + "x ".repeat(9_000);
+    String body =
+        "too long\r\n\u001b[2J \\/bot12345%3AhushA?sig=hushB hushC hush-key " + "x ".repeat(9_000);
     ReceiverClient.Answer answer =
         post("http://ann:hushC@" + answering(400, body) + "/bot12345:hushA?sig=hushB");
     assertThat(answer.isRefusal()).isTrue();
