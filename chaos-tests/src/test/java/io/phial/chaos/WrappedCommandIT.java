@@ -1,15 +1,15 @@
 package io.phial.chaos;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.contentOf;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.phial.harness.Poll;
-import io.phial.testkit.Ports;
 import io.phial.harness.Tool;
+import io.phial.testkit.Ports;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,7 +34,9 @@ class WrappedCommandIT {
   private static final Duration LIMIT = Duration.ofMinutes(1);
   private static final String PHIAL = Path.of("../bin/phial").toAbsolutePath().toString();
 
-  /** The listener prints each signal. Signal 60 ends it, and follows any repeat of an earlier one. */
+  /**
+   * The listener prints each signal. Signal 60 ends it, and follows any repeat of an earlier one.
+   */
   private static final String PRELUDE =
       """
       await() { until grep -qs "$1" "${2:-out}"; do sleep 0.02; done; }

@@ -1,6 +1,5 @@
 package io.phial.node.cli;
 
-import java.time.ZoneId;
 import io.phial.client.access.NodeList;
 import io.phial.common.Secret;
 import io.phial.node.config.ConfigException;
@@ -17,6 +16,7 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

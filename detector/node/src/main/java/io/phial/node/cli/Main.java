@@ -1,6 +1,5 @@
 package io.phial.node.cli;
 
-import io.phial.node.process.Wrapper;
 import io.phial.client.NameCache;
 import io.phial.common.Secret;
 import io.phial.node.NodeHandle;
@@ -8,6 +7,7 @@ import io.phial.node.PhialNode;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Version;
+import io.phial.node.process.Wrapper;
 import java.io.File;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -52,7 +52,8 @@ public final class Main {
     lookAtSocketsOften();
     PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
     PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
-    System.exit(run(args, out, err, environment(), factory, () -> Wrapper.ofProcess(List.of(args))));
+    System.exit(
+        run(args, out, err, environment(), factory, () -> Wrapper.ofProcess(List.of(args))));
   }
 
   /** Some supervisors set no HOME, although the user has one. A node keeps its data there. */
@@ -114,7 +115,9 @@ public final class Main {
   }
 
   private static Map<String, Supplier<Object>> commands(
-      Map<String, String> environment, Function<NodeConfig, NodeHandle> factory, Supplier<Wrapper> wrapper) {
+      Map<String, String> environment,
+      Function<NodeConfig, NodeHandle> factory,
+      Supplier<Wrapper> wrapper) {
     Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
     commands.put("node", () -> new NodeCommand(environment, factory, StopSignals.ofProcess()));
     commands.put("agent", AgentCommand::new);

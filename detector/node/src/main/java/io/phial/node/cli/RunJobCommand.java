@@ -1,24 +1,24 @@
 package io.phial.node.cli;
 
-import io.phial.node.process.Wrapper;
-import io.phial.node.process.OutputTail;
-import io.phial.node.process.NotStartedException;
-import io.phial.node.process.ExitStatus;
-import io.phial.node.ingress.Payloads;
-import io.phial.node.cli.SchedulerZone.Choice;
-import java.util.Set;
 import io.phial.Endpoint;
 import io.phial.client.ConnectionStatusListener;
 import io.phial.client.JobRun;
 import io.phial.client.Phial;
 import io.phial.common.Secret;
 import io.phial.core.spec.Schedule;
+import io.phial.node.cli.SchedulerZone.Choice;
 import io.phial.node.config.Settings;
+import io.phial.node.ingress.Payloads;
+import io.phial.node.process.ExitStatus;
+import io.phial.node.process.NotStartedException;
+import io.phial.node.process.OutputTail;
+import io.phial.node.process.Wrapper;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -70,7 +70,8 @@ final class RunJobCommand implements Callable<Integer> {
   @Option(
       names = "--tz",
       paramLabel = "ZONE",
-      description = "The time zone of --cron, such as Europe/Berlin (default: the one that cron uses).")
+      description =
+          "The time zone of --cron, such as Europe/Berlin (default: the one that cron uses).")
   private @Nullable String timeZone;
 
   @Option(
@@ -163,7 +164,7 @@ final class RunJobCommand implements Callable<Integer> {
       throw new IllegalArgumentException("tz needs --cron");
     } else if (cron != null) {
       Choice choice = timeZone == null ? zones.ofThisRun() : new Choice(timeZone, "");
-      Schedule checked = new Schedule(cron, choice.zone(), 0, 0, 0);
+      Schedule checked = new Schedule(cron, choice.zone(), 0, 0, 0).unambiguous();
       if (!checked.cron().isEmpty()) {
         if (!choice.doubt().isEmpty() && checked.zone().equals(choice.zone())) {
           say(

@@ -64,7 +64,8 @@ final class Libc {
   static long callForPointer(String name, long... arguments) {
     long[] a = Arrays.copyOf(arguments, ARGUMENTS_MAX);
     try {
-      return (long) CALL.invokeExact(function(name), STATE.get(), a[0], a[1], a[2], a[3], a[4], a[5]);
+      return (long)
+          CALL.invokeExact(function(name), STATE.get(), a[0], a[1], a[2], a[3], a[4], a[5]);
     } catch (Throwable e) {
       throw new IllegalStateException("cannot call " + name, e);
     }

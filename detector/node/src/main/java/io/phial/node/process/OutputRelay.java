@@ -10,8 +10,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies one output of the command to where it would have gone, and to the tail. The command
- * writes to a terminal if the target is one, and otherwise to a pipe.
+ * Copies one output of the command to where it would have gone, and to the tail. The command writes
+ * to a terminal if the target is one, and otherwise to a pipe.
  */
 final class OutputRelay {
   private static final int TIOCGWINSZ = 0x5413;

@@ -1,8 +1,8 @@
 package io.phial.node.cli;
 
-import io.phial.node.process.Wrapper;
 import io.phial.node.NodeHandle;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.process.Wrapper;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.Map;
@@ -25,7 +25,7 @@ public final class CommandLineFixture {
         new PrintWriter(err, true),
         environment,
         CommandLineFixture::none,
- Wrapper::portable);
+        Wrapper::portable);
   }
 
   /** Returns what the commands wrote to stdout. */

@@ -42,7 +42,8 @@ class SchedulerZoneTest {
       String doubt)
       throws IOException {
     Path berlin = write("usr/share/zoneinfo/Europe/Berlin", "");
-    Files.createSymbolicLink(write("etc/" + system + "_version", "").resolveSibling("localtime"), berlin);
+    Files.createSymbolicLink(
+        write("etc/" + system + "_version", "").resolveSibling("localtime"), berlin);
     switch (system) {
       case "alpine" ->
           Files.createSymbolicLink(root.resolve("usr/sbin/crond"), write("usr/sbin/busybox", ""));
