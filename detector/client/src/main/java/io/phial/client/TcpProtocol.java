@@ -45,7 +45,6 @@ final class TcpProtocol extends ClientProtocol {
   private final ConnectionTimeouts timeout;
   private final RedirectPolicy hints = new RedirectPolicy();
   private final ByteArrayOutputStream line = new ByteArrayOutputStream();
-  private final AsciiFallback fallback;
 
   private State state = State.PAUSING;
   private long dueNanos;
@@ -76,7 +75,6 @@ final class TcpProtocol extends ClientProtocol {
       RandomGenerator random,
       TcpActions out) {
     super(options, listener, random);
-    this.fallback = new AsciiFallback(options.id());
     this.out = out;
     this.backoff = new Backoff(random);
     this.timeout = new ConnectionTimeouts(options.nodes().size());
@@ -141,13 +139,13 @@ final class TcpProtocol extends ClientProtocol {
       waiting.add(nowNanos);
       String how = durableReports.how();
       if (durableReports.isRun()) {
-        write(declaration.run(how));
+        out.write(declaration.run(how));
       } else if (durableReports.is(Kind.FAILED_CHECK)) {
-        write(declaration.down(how));
+        out.write(declaration.down(how));
       } else if (durableReports.isFailedCheck()) {
-        write(declaration.down(new FailedCheck(FailedCheck.State.FAILED, 0, how).encode()));
+        out.write(declaration.down(new FailedCheck(FailedCheck.State.FAILED, 0, how).encode()));
       } else {
-        write(TcpLineEncoder.ended(durableReports.is(Kind.GOODBYE) ? "BYE" : "GONE", how));
+        out.write(TcpLineEncoder.ended(durableReports.is(Kind.GOODBYE) ? "BYE" : "GONE", how));
       }
     }
     return isEnding();
@@ -279,7 +277,7 @@ final class TcpProtocol extends ClientProtocol {
     silenceNanos = nowNanos - writtenNanos;
     writtenNanos = nowNanos;
     waiting.add(nowNanos);
-    write(bytes);
+    out.write(bytes);
     results.onBeat();
     sendResultsIfDue(nowNanos);
   }
@@ -293,7 +291,7 @@ final class TcpProtocol extends ClientProtocol {
 
   private void sendResults(long nowNanos) {
     writtenNanos = nowNanos;
-    write(TcpLineEncoder.of(ChecksLine.encode(takeResults())));
+    out.write(TcpLineEncoder.of(ChecksLine.encode(takeResults())));
   }
 
   void onBytes(byte[] data, int length, long nowNanos) {
@@ -332,10 +330,6 @@ final class TcpProtocol extends ClientProtocol {
   }
 
   private void onError(String text, long nowNanos) {
-    if (fallback.onError(text)) {
-      fail("is older, and takes only ASCII: " + text.substring(4), nowNanos);
-      return;
-    }
     // If the node also closes the connection, wait the requested time before reconnecting.
     retryAfterNanos = Backoff.askedNanos(text);
     if (text.contains(Refused.NOT_REACHED)) {
@@ -417,10 +411,6 @@ final class TcpProtocol extends ClientProtocol {
     attempts++;
     tracker.unreachable(tracker.node(), attempts, closeReason.isEmpty() ? why : closeReason);
     moveOn(nowNanos);
-  }
-
-  private void write(byte[] lines) {
-    out.write(fallback.apply(lines));
   }
 
   private void fail(String why, long nowNanos) {

@@ -1,5 +1,7 @@
 package io.phial.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import java.net.URLDecoder;
 import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
 import static java.nio.charset.StandardCharsets.US_ASCII;
@@ -128,7 +130,7 @@ class ResultsOfChecksTest {
     } else if (target.contains("check=failed")) {
       got.add("repeat");
     } else if (request.method().equals("DELETE")) {
-      got.add(target.replaceFirst(".*failure=", "failure ").replace('+', ' ').replace("%3A", ":"));
+      got.add(URLDecoder.decode(target.replaceFirst(".*failure=", "failure "), UTF_8));
     } else {
       got.add("beat");
     }
