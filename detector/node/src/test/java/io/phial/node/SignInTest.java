@@ -44,6 +44,7 @@ class SignInTest {
   private final AtomicInteger renewals = new AtomicInteger();
   private volatile String challenge = "";
   private volatile boolean isUserDisabled;
+  private volatile boolean isProviderBroken;
   private volatile boolean hasOpaqueAccessTokens;
   private String provider = "";
 
@@ -92,7 +93,10 @@ class SignInTest {
               .withoutPadding()
               .encodeToString(Secret.of(parameter("?" + form, "code_verifier")).digest());
       renewals.addAndGet(isRenewal ? 1 : 0);
-      if (isRenewal ? isUserDisabled : !proof.equals(challenge)) {
+      if (isProviderBroken) {
+        request.response().setStatusCode(500);
+        answer = JsonObject.of("error", "invalid_request");
+      } else if (isRenewal ? isUserDisabled : !proof.equals(challenge)) {
         request.response().setStatusCode(400);
         answer =
             JsonObject.of(
@@ -265,6 +269,9 @@ class SignInTest {
     until("the first token to expire", () -> System.currentTimeMillis() > endMillis);
     assertThat(asPage(n1, "GET /v1/clients", cookie)).isEqualTo(200);
     assertThat(renewals).hasPositiveValue();
+    isProviderBroken = true;
+    until("an outage, which ends nothing", () -> asPage(n1, "GET /v1/clients", cookie) == 503);
+    isProviderBroken = false;
     isUserDisabled = true;
     until("the end", () -> asPage(n2, "GET /v1/clients", cookie) == 401);
   }

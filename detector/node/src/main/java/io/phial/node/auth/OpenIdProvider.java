@@ -50,8 +50,11 @@ final class OpenIdProvider {
   private static final int TIMEOUT_MILLIS = 5_000;
   private static final int RETRY_MILLIS = 2_000;
 
-  /** Dex calls an expired or revoked refresh token an invalid request. */
-  private static final Pattern ENDED = Pattern.compile("invalid_grant|invalid_request");
+  /**
+   * Dex calls an expired or revoked refresh token an invalid request, and says why. For an error of
+   * its own, it gives no description.
+   */
+  private static final Pattern ENDED = Pattern.compile("invalid_grant|invalid_request: \\S");
 
   /** An answer of the provider. The ID token and the refresh token may be empty. */
   record Tokens(String access, String id, String refresh) {
