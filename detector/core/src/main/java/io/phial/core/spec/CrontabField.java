@@ -75,7 +75,7 @@ enum CrontabField {
       require(step > 0, item, "has a step of 0");
       if (from > to) {
         // Debian's cron skips such a range, cronie takes sat-sun for 6-7, and BusyBox wraps around.
-        String advice = this == WEEKDAY ? "write 5-7 for Friday to Sunday" : "write two ranges";
+        String advice = this == WEEKDAY ? "write 5,6,0 for Friday to Sunday" : "write two ranges";
         ambiguities.accept(fault(item, "runs backwards, which crons read differently; " + advice));
       }
       for (int value = from; value <= to; value += step) {

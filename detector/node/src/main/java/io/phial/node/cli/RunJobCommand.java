@@ -9,9 +9,9 @@ import io.phial.core.spec.Schedule;
 import io.phial.node.cli.SchedulerZone.Choice;
 import io.phial.node.config.Settings;
 import io.phial.node.ingress.Payloads;
-import io.phial.node.process.ExitStatus;
 import io.phial.node.process.NotStartedException;
 import io.phial.node.process.OutputTail;
+import io.phial.node.process.WaitStatus;
 import io.phial.node.process.Wrapper;
 import java.time.Duration;
 import java.time.ZoneId;
@@ -140,16 +140,16 @@ final class RunJobCommand implements Callable<Integer> {
   }
 
   private int watch(JobRun run, @Nullable OutputTail output) throws InterruptedException {
-    ExitStatus status;
+    WaitStatus status;
     try {
       status = wrapper.run(command, Settings::removeSecrets, output);
     } catch (NotStartedException e) {
-      return finish(run.fail(notStarted(e)), ExitStatus.exited(e.exitCode()));
+      return finish(run.fail(notStarted(e)), WaitStatus.exited(e.exitCode()));
     }
     if (output != null && !output.failure().isEmpty()) {
       say(id + ": " + output.failure());
       if (status.code() == 0) {
-        return finish(run.fail(output.failure()), ExitStatus.exited(Main.FAILED));
+        return finish(run.fail(output.failure()), WaitStatus.exited(Main.FAILED));
       }
     }
     // Only Windows has other exit codes.
@@ -166,6 +166,7 @@ final class RunJobCommand implements Callable<Integer> {
       Choice choice = timeZone == null ? zones.ofThisRun() : new Choice(timeZone, "");
       Schedule checked = new Schedule(cron, choice.zone(), 0, 0, 0).unambiguous();
       if (!checked.cron().isEmpty()) {
+        zones.dialect().requireSameReading(cron);
         if (!choice.doubt().isEmpty() && checked.zone().equals(choice.zone())) {
           say(
               Terminal.escape(choice.doubt())
@@ -194,7 +195,7 @@ final class RunJobCommand implements Callable<Integer> {
   }
 
   // Another exit code could make a scheduler repeat a successful command. The SDK has said why.
-  private int finish(boolean isConfirmed, ExitStatus status) {
+  private int finish(boolean isConfirmed, WaitStatus status) {
     if (!isConfirmed) {
       say(
           "NOT WATCHED: no node has confirmed this run of "

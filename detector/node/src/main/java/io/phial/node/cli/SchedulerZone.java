@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.ZoneId;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -45,25 +46,41 @@ final class SchedulerZone {
   /** Returns the zone of the scheduler that has started this process, or else the machine's. */
   Choice ofThisRun() {
     Optional<Path> scheduler = scheduler();
-    boolean isSupercronic = scheduler.filter(it -> name(it).equals(SUPERCRONIC)).isPresent();
-    String cronZone = environment.getOrDefault("CRON_TZ", "");
-    if (!cronZone.isEmpty() && (isSupercronic || !ignoresCronTz())) {
-      return named("CRON_TZ", cronZone);
-    }
+    CronDialect dialect = dialect();
     // Only the scheduler's own user can read this.
     String variables = scheduler.map(it -> read(it.resolve("environ"))).orElse("");
-    Optional<String> own =
-        Stream.of(variables.split("\0", -1)).filter(it -> it.startsWith("TZ=")).findFirst();
+    List<String> entries = List.of(variables.split("\0", -1));
+    String cronZone = environment.getOrDefault("CRON_TZ", "");
+    // The variable counts only in the crontab, but a job of Supercronic also inherits it.
+    if (!cronZone.isEmpty()
+        && (dialect == CronDialect.SUPERCRONIC || !ignoresCronTz())
+        && !entries.contains("CRON_TZ=" + cronZone)) {
+      return named("CRON_TZ", cronZone);
+    }
+    String jobZone = environment.getOrDefault("TZ", "");
+    if (dialect == CronDialect.BUSYBOX && !jobZone.isEmpty()) {
+      // It ignores TZ in a crontab, and passes on its own.
+      return named("TZ", jobZone);
+    }
+    Optional<String> own = entries.stream().filter(it -> it.startsWith("TZ=")).findFirst();
     if (own.isPresent()) {
       return named("the scheduler's TZ", own.get().substring("TZ=".length()));
     }
     String machine = ofMachine();
-    String jobZone = environment.getOrDefault("TZ", "");
     boolean isClear =
         !variables.isEmpty()
             || jobZone.isEmpty()
             || region(jobZone).filter(it -> hasSameRules(it, machine)).isPresent();
     return new Choice(machine, isClear ? "" : "TZ is " + jobZone + ", but cron does not use it");
+  }
+
+  /** Returns the dialect of the scheduler that has started this process. */
+  CronDialect dialect() {
+    return switch (scheduler().map(SchedulerZone::name).orElse("")) {
+      case SUPERCRONIC -> CronDialect.SUPERCRONIC;
+      case "crond" -> isCrondBusybox() ? CronDialect.BUSYBOX : CronDialect.VIXIE;
+      default -> CronDialect.VIXIE;
+    };
   }
 
   /** Returns the machine's zone, whatever {@code TZ} says. */
@@ -81,7 +98,11 @@ final class SchedulerZone {
     boolean isDebians =
         Files.exists(root.resolve("usr/sbin/cron"))
             && Files.exists(root.resolve("etc/debian_version"));
-    return isDebians || realPath("usr/sbin/crond").endsWith("/busybox");
+    return isDebians || isCrondBusybox();
+  }
+
+  private boolean isCrondBusybox() {
+    return realPath("usr/sbin/crond").endsWith("/busybox");
   }
 
   private Choice named(String variable, String value) {

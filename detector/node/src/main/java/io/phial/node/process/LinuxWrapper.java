@@ -34,7 +34,7 @@ final class LinuxWrapper implements Wrapper {
   }
 
   @Override
-  public ExitStatus run(
+  public WaitStatus run(
       List<String> command, Consumer<Map<String, String>> withhold, @Nullable OutputTail tail)
       throws NotStartedException, InterruptedException {
     Map<Integer, OutputRelay> relays = tail == null ? Map.of() : openRelays();
@@ -49,7 +49,7 @@ final class LinuxWrapper implements Wrapper {
             ignored,
             inheritance.blockedSignals());
 
-    ExitStatus status;
+    WaitStatus status;
     CaughtSignals.start();
     try (GroupWitness witness = new GroupWitness()) {
       witness.start();
@@ -109,7 +109,7 @@ final class LinuxWrapper implements Wrapper {
   }
 
   // The bits of the status are those of wait(2).
-  private static ExitStatus await(int pid, SignalRelay signals) {
+  private static WaitStatus await(int pid, SignalRelay signals) {
     Thread.ofPlatform().daemon().name("phial-run-signals").start(signals);
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment result = arena.allocate(JAVA_INT);
@@ -124,7 +124,7 @@ final class LinuxWrapper implements Wrapper {
         int low = status & 0x7F;
         int high = status >> 8 & 0xFF;
         if (low != 0x7F) {
-          return low == 0 ? ExitStatus.exited(high) : ExitStatus.killed(low);
+          return low == 0 ? WaitStatus.exited(high) : WaitStatus.killed(low);
         }
         signals.onStop(status == 0xFFFF ? 0 : high);
       }
@@ -134,7 +134,7 @@ final class LinuxWrapper implements Wrapper {
   }
 
   @Override
-  public int endLike(ExitStatus status) {
+  public int endLike(WaitStatus status) {
     if (status.signal() != 0) {
       // A core file of Java would replace that of the command.
       Libc.call("prctl", PR_SET_DUMPABLE, 0);

@@ -22,7 +22,7 @@ final class PortableWrapper implements Wrapper {
   private static final long REPORT_MILLIS_MAX = 15_000;
 
   @Override
-  public ExitStatus run(
+  public WaitStatus run(
       List<String> command, Consumer<Map<String, String>> withhold, @Nullable OutputTail tail)
       throws NotStartedException, InterruptedException {
     ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
@@ -48,7 +48,7 @@ final class PortableWrapper implements Wrapper {
     for (Thread copier : copiers) {
       copier.join(REST_MILLIS_MAX);
     }
-    return ExitStatus.exited(code);
+    return WaitStatus.exited(code);
   }
 
   private static void stop(Process process, Thread caller) {
@@ -79,7 +79,7 @@ final class PortableWrapper implements Wrapper {
   }
 
   @Override
-  public int endLike(ExitStatus status) {
+  public int endLike(WaitStatus status) {
     return status.code();
   }
 }

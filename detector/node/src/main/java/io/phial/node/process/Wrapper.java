@@ -36,7 +36,7 @@ public interface Wrapper {
    * @param withhold removes the variables that the command must not see
    * @param tail gets a copy of the command's output
    */
-  ExitStatus run(
+  WaitStatus run(
       List<String> command, Consumer<Map<String, String>> withhold, @Nullable OutputTail tail)
       throws NotStartedException, InterruptedException;
 
@@ -44,5 +44,5 @@ public interface Wrapper {
    * Dies of the signal that killed the command, if it can. Otherwise it returns the exit code. A
    * shell stops its loop after Ctrl-C only if its child has died of that signal.
    */
-  int endLike(ExitStatus status);
+  int endLike(WaitStatus status);
 }

@@ -27,6 +27,8 @@ class SchedulerZoneTest {
     "debian, bash, TZ=America/Lima, America/Lima, , Europe/Berlin, TZ is America/Lima",
     "debian, supercronic, TZ=America/Lima, America/Lima, , America/Lima, ",
     "debian, supercronic, TZ=America/Lima, America/Lima, Asia/Tokyo, Asia/Tokyo, ",
+    "debian, supercronic, CRON_TZ=Asia/Tokyo, Europe/Berlin, Asia/Tokyo, Europe/Berlin, ",
+    "alpine, crond, , America/Lima, , America/Lima, ",
     "suse, cron, , UTC, Asia/Tokyo, Asia/Tokyo, ",
     "fedora, crond, , UTC, :Asia/Tokyo, Asia/Tokyo, ",
     "fedora, crond, , UTC, GMT+3, Europe/Berlin, CRON_TZ is GMT+3",
