@@ -106,11 +106,11 @@ final class Agent implements AutoCloseable {
     this.peers =
         config
             .credentials()
-            .applyTo(PhialWatcher.builder())
+            .applyTo(config.nodes().applyTo(PhialWatcher.builder()))
             .ageMax(OwnVerdictCache.FRESH)
             .groupsMax(GROUPS_MAX)
             .clientsMax(PEERS_MAX)
-            .connect(config.nodes());
+            .connect(config.nodes().apis());
     this.own = new OwnVerdictCache(peers, config);
     this.api = new LocalApi(config, reporter, peers, own).bind();
     try {
@@ -158,7 +158,13 @@ final class Agent implements AutoCloseable {
       Endpoint address = Endpoint.parse(config.address());
       builder.address(address.host(), address.port());
     }
-    return builder.id(config.id()).nodes(config.nodes()).transport(Transport.TCP).manual();
+    return config
+        .nodes()
+        .applyTo(builder)
+        .id(config.id())
+        .nodes(config.nodes().beats().toArray(String[]::new))
+        .transport(Transport.TCP)
+        .manual();
   }
 
   private StatusHttpServer healthPort() throws IOException {

@@ -247,7 +247,7 @@ record AgentConfig(
         GivenNodes nodes = GivenNodes.parse(text(AgentOption.NODES));
         // Both refuse a list with and without TLS, in which a failover would drop the encryption.
         var _ = NodeList.ofApis(nodes.apis());
-        var _ = Phial.builder().nodes(nodes);
+        var _ = Phial.builder().nodes(nodes.beats().toArray(String[]::new));
         return nodes;
       } catch (IllegalArgumentException e) {
         problems.add("--node " + String.valueOf(e.getMessage()).replaceFirst("^nodes ", ""));

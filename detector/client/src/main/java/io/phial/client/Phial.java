@@ -343,7 +343,6 @@ public final class Phial implements AutoCloseable {
     private String id = "";
     private NodeList nodes = NodeList.EMPTY;
     private boolean usesHttp;
-    private GivenNodes given = GivenNodes.NONE;
     private NodeList sessionApis = NodeList.EMPTY;
     private @Nullable Transport transport;
     private @Nullable Duration interval;
@@ -386,7 +385,6 @@ public final class Phial implements AutoCloseable {
     public Builder nodes(List<Endpoint> value) {
       nodes = new NodeList(value, false);
       usesHttp = false;
-      given = GivenNodes.NONE;
       return this;
     }
 
@@ -398,17 +396,6 @@ public final class Phial implements AutoCloseable {
     public Builder nodes(String... value) {
       usesHttp = value.length > 0 && Stream.of(value).allMatch(NodeList::isUrl);
       nodes = usesHttp ? NodeList.ofApis(List.of(value)) : NodeList.ofBeatPorts(List.of(value));
-      given = GivenNodes.NONE;
-      return this;
-    }
-
-    /**
-     * Sets the nodes as the command line and the agent take them. If a {@code host:port} turns out
-     * to be a node's HTTP port, the client uses HTTP. Not part of the supported API.
-     */
-    public Builder nodes(GivenNodes value) {
-      nodes(value.beats().toArray(String[]::new));
-      given = value;
       return this;
     }
 
@@ -565,7 +552,7 @@ public final class Phial implements AutoCloseable {
       Builder each = credentials().applyTo(builder()).id(id).listener(listener).manual();
       each.nodes = nodes;
       each.usesHttp = usesHttp;
-      each.given = given;
+      GivenNodes.of(this).applyTo(each);
       each.incarnation = incarnation == null ? Incarnations.next(id) : incarnation;
       return new JobRun(each::connect, schedule).begin();
     }
@@ -689,7 +676,7 @@ public final class Phial implements AutoCloseable {
       BeatLoop loop = BeatLoop.shared();
       boolean mayFallBack =
           !usesHttp
-              && !given.eitherPorts().isEmpty()
+              && !GivenNodes.of(this).eitherPorts().isEmpty()
               && transport != Transport.UDP
               && sessionApis.endpoints().isEmpty();
       ClientChannel channel =
@@ -750,7 +737,7 @@ public final class Phial implements AutoCloseable {
     private ClientChannel channelWithFallback(
         BeatLoop loop, ProtocolOptions options, ConnectionStatusListener told) {
       // The builder may change before the callback runs.
-      GivenNodes all = given;
+      GivenNodes all = GivenNodes.of(this);
       Credentials access = credentials();
       RandomGenerator source = random;
       if (all.eitherPorts().stream().allMatch(port -> all.kindOf(port) == PortKind.HTTP)) {

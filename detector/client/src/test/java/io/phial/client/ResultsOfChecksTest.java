@@ -1,10 +1,9 @@
 package io.phial.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import java.net.URLDecoder;
 import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Endpoint;
@@ -13,6 +12,7 @@ import io.phial.protocol.BeatCodec;
 import io.phial.protocol.ChecksLine;
 import io.phial.protocol.RegistrationMessage;
 import io.phial.protocol.SessionKey;
+import java.net.URLDecoder;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -10,6 +10,7 @@ import java.util.concurrent.Callable;
  */
 public abstract class CredentialsBuilder<B extends CredentialsBuilder<B>> {
   private Credentials credentials = Credentials.NONE;
+  private GivenNodes givenNodes = GivenNodes.NONE;
 
   /** Starts without a token. */
   protected CredentialsBuilder() {}
@@ -59,5 +60,15 @@ public abstract class CredentialsBuilder<B extends CredentialsBuilder<B>> {
 
   Credentials current() {
     return credentials;
+  }
+
+  @SuppressWarnings("unchecked") // B is the type of this builder.
+  B givenNodes(GivenNodes value) {
+    givenNodes = value;
+    return (B) this;
+  }
+
+  GivenNodes givenNodes() {
+    return givenNodes;
   }
 }

@@ -84,6 +84,19 @@ public final class GivenNodes {
     return NodeList.ofApis(found);
   }
 
+  /** Returns what {@link #applyTo} has given a builder, or else {@link #NONE}. */
+  public static GivenNodes of(CredentialsBuilder<?> builder) {
+    return builder.givenNodes();
+  }
+
+  /**
+   * Lets what a builder makes find out which port each {@code HOST:PORT} is. A client that finds
+   * the HTTP port then uses HTTP. Its builder also needs the {@link #beats} as its nodes.
+   */
+  public <B extends CredentialsBuilder<B>> B applyTo(CredentialsBuilder<B> builder) {
+    return builder.givenNodes(this);
+  }
+
   /** Returns whether every address names an API, as far as is known. */
   public boolean hasApis() {
     return addresses.stream().noneMatch(one -> one.api().isEmpty())

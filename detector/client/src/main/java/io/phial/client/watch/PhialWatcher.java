@@ -202,16 +202,14 @@ public final class PhialWatcher implements AutoCloseable {
 
     /** Creates the watcher; see {@link PhialWatcher#connect(String...)}. */
     public PhialWatcher connect(List<String> nodes) {
-      if (nodes.isEmpty()) {
+      GivenNodes given = GivenNodes.of(this);
+      if (!given.beats().isEmpty()) {
+        return watcher(given::findApis);
+      } else if (nodes.isEmpty()) {
         throw new IllegalArgumentException("nodes must not be empty");
       }
       NodeList apis = NodeList.ofApis(nodes);
       return watcher(() -> apis);
-    }
-
-    /** Creates the watcher of the agent. Not part of the supported API. */
-    public PhialWatcher connect(GivenNodes nodes) {
-      return watcher(nodes::findApis);
     }
 
     private PhialWatcher watcher(NodeRequests.Nodes nodes) {

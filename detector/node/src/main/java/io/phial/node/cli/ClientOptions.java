@@ -40,7 +40,8 @@ final class ClientOptions {
   @Option(
       names = "--machine",
       paramLabel = "NAME",
-      description = "The host that this runs on. Alerts carry it as a label (default: none).")
+      description =
+          "The host that this runs on, as one word of ASCII. Alerts carry it as a label (default: none).")
   private @Nullable String machine;
 
   @Spec(Spec.Target.MIXEE)
@@ -61,7 +62,8 @@ final class ClientOptions {
       if (usesHttp) {
         builder.nodes(nodes.nodes().apis().toArray(String[]::new));
       } else {
-        builder.nodes(nodes.nodes());
+        GivenNodes given = nodes.nodes();
+        given.applyTo(builder).nodes(given.beats().toArray(String[]::new));
       }
     } catch (IllegalArgumentException e) {
       throw nodes.misuse(spec.commandLine(), e);
