@@ -29,8 +29,11 @@ enum AgentOption {
       "",
       "Profile whose thresholds apply, such as service. Default: the profile that"
           + " matches the id, otherwise the cluster's general thresholds."),
-  ZONE("", "Failure domain, such as a rack or site. Alerts carry it as a label. Default: none."),
-  MACHINE("", "Host that the program runs on. Alerts carry it as a label. Default: none."),
+  ZONE(
+      "",
+      "Failure domain, such as a rack or site, in ASCII. Alerts carry it as a label. Default: none."),
+  MACHINE(
+      "", "Host that the program runs on, in ASCII. Alerts carry it as a label. Default: none."),
   ADDRESS("", "HOST:PORT at which peers can call the program. /v1/pick returns it. Default: none."),
   INTERVAL("1s", "Time between heartbeats and between checks, 100ms to 1h."),
   HTTP(

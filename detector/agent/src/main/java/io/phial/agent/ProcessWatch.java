@@ -233,7 +233,7 @@ final class ProcessWatch implements ProgramWatch {
   private String read(long pid, String file) {
     try {
       byte[] bytes = Files.readAllBytes(proc.resolve(Long.toString(pid)).resolve(file));
-      return new String(bytes, StandardCharsets.ISO_8859_1);
+      return new String(bytes, StandardCharsets.UTF_8);
     } catch (IOException e) {
       // The process exited between two reads.
       return "";

@@ -57,6 +57,12 @@ class WatchesTest {
   }
 
   @Test
+  void shouldFindANameWithAnyLetters() throws IOException {
+    process(7, "python3", "python3 /srv/größe.py", "S", 100);
+    assertThat(new ProcessWatch(proc, "größe.py", 9).look().state()).isEqualTo(State.ALIVE);
+  }
+
+  @Test
   void shouldNotTakeWhoWatchesTheProgramForIt() throws IOException {
     ProcessWatch watch = new ProcessWatch(proc, "app", 9);
     process(7, "java", "java -jar phial.jar agent -- --process app", "S", 100);
