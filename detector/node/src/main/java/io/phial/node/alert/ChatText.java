@@ -75,11 +75,11 @@ record ChatText(ReceiverMessages messages, Markup markup, int sizeMax, ToIntFunc
         : List.of(new Link(messages.page() + "/", "Open Phial"));
   }
 
-  /** A label with a client's own characters could look like another link. */
+  /** A label with a client's own punctuation could look like another link. */
   private static String label(Alert alert) {
     return alert.kind().isAboutPhial()
         ? "Phial"
-        : ReceiverMessages.title(alert).replaceAll("[^\\w/-]", "_");
+        : ReceiverMessages.title(alert).replaceAll("[^\\p{L}\\p{M}\\p{N}_/-]", "_");
   }
 
   /**

@@ -8,6 +8,7 @@ import io.phial.node.config.AlertAnnotations;
 import io.phial.node.config.ConfigException;
 import io.phial.node.outbound.ReceiverClient.Answer;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -89,6 +90,16 @@ class HostedReceiversTest {
       assertThat(service.incidents).isEmpty();
       assertThat(phial.rows).isEmpty();
     }
+  }
+
+  @Test
+  void shouldKeepTheLettersOfAnIdOnItsButton() throws Exception {
+    start(HostedService.Api.TEAMS, "");
+    List<String> bodies = new ArrayList<>();
+    service.isBlocked = body -> !bodies.add(body);
+    phial.open("Läden/東京.ночь", "silent");
+    phial.pass(40);
+    assertThat(bodies.toString()).contains("Open Läden/東京_ночь");
   }
 
   @ParameterizedTest
