@@ -47,12 +47,19 @@ class EitherPortTest {
       untilLast(node, id, "ALIVE");
       assertThat(phial.run("beat", "--fail=no", "--id", "x" + id, "--node", address)).isZero();
       untilLast(node, "x" + id, "DEAD");
+      assertThat(
+              phial.run(
+                  "beat", "--count=1", "--transport=tcp", "--id", "y" + id, "--node", address))
+          .as(phial::errors)
+          .isZero();
+      untilLast(node, "y" + id, "LEFT");
     }
     assertThat(get(node, "/v1/clients/job" + tcp.hashCode()).statusCode()).isEqualTo(200);
 
     assertThat(phial.run("expect", "backup", "--every=1h", "--node", tcp)).isOne();
     assertThat(phial.run("clients", "--node", tcp)).isOne();
-    assertThat(phial.errors().lines().filter(line -> line.contains("port for heartbeats")))
+    assertThat(
+            phial.errors().lines().filter(line -> line.contains("is a node's port for heartbeats")))
         .hasSize(2);
 
     assertThat(GivenNodes.parse(http).findApis().endpoints()).containsExactly(Endpoint.parse(http));
@@ -62,11 +69,13 @@ class EitherPortTest {
 
   @Test
   void shouldFindTheHttpPortOfANodeThatStartsLater() throws Exception {
-    try (Phial udp = Phial.builder().id("udp").nodes(GivenNodes.parse(http)).connect();
+    try (Phial udp =
+            GivenNodes.parse(http).applyTo(Phial.builder()).id("udp").nodes(http).connect();
         Phial manual =
-            Phial.builder()
+            GivenNodes.parse(http)
+                .applyTo(Phial.builder())
                 .id("manual")
-                .nodes(GivenNodes.parse(http))
+                .nodes(http)
                 .interval(Duration.ofHours(1))
                 .manual()
                 .connect()) {

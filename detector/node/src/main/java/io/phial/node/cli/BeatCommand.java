@@ -65,7 +65,8 @@ final class BeatCommand implements Callable<Integer> {
   @Option(
       names = "--count",
       paramLabel = "N",
-      description = "Stop after N heartbeats; 0 for no limit (default: ${DEFAULT-VALUE}).")
+      description =
+          "Stop after N confirmed heartbeats; 0 for no limit (default: ${DEFAULT-VALUE}).")
   private long count;
 
   @Option(
@@ -153,12 +154,14 @@ final class BeatCommand implements Callable<Integer> {
     return options.start(builder.interval(every), Phial.Builder::connect);
   }
 
-  /** Waits for a stop signal or the last beat. Returns false on timeout. */
+  /**
+   * Waits for a stop signal, or until a node has confirmed the last beat. Returns false on timeout.
+   */
   private boolean await(Phial client, Duration every) throws InterruptedException {
     long begun = System.nanoTime();
     // Use a double because the product can overflow a long.
     double nanosMax = SLACK.toNanos() + 2.0 * count * every.toNanos();
-    while (!signals.isRequested() && (count == 0 || client.status().beats() < count)) {
+    while (!signals.isRequested() && (count == 0 || client.status().acknowledged() < count)) {
       if (count > 0 && System.nanoTime() - begun > nanosMax) {
         spec.commandLine()
             .getErr()
