@@ -68,7 +68,7 @@ class AnyTextTest {
 
   private static PhialNode node;
 
-  private enum Route {
+  enum Route {
     SDK_UDP,
     SDK_UDP_WITH_SESSION_REQUEST,
     SDK_TCP,

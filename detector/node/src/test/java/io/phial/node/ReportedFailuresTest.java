@@ -170,7 +170,8 @@ class ReportedFailuresTest {
     assertThatThrownBy(() -> phial.run(work)).isInstanceOf(IOException.class);
 
     assertThat(Thread.interrupted()).isTrue();
-    untilDead(id, "IOException: disk f?ll" + "!".repeat(78));
+    // A datagram holds 100 bytes, and a line 100 characters.
+    untilDead(id, "IOException: disk füll" + "!".repeat(transport == Transport.UDP ? 77 : 78));
   }
 
   @ParameterizedTest

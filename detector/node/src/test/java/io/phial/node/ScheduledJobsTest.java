@@ -275,7 +275,7 @@ class ScheduledJobsTest {
         .extracting(past -> past.replace(" after T", ""))
         .endsWith(
             "DEAD run failed: exit code 1",
-            "DEAD still failing: run failed: cannot start /no/such");
+            "DEAD still failing: run failed: cannot start /no/such: it is missing or not executable");
     phial("beat --once --id bad --interval 7d --fail full --nodes " + node.info().tcp());
     assertThat(history("bad")).last().asString().startsWith("DEAD still failing").endsWith("full");
     Path pipe = directory.resolve("pipe");

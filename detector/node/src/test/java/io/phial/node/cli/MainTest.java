@@ -96,7 +96,7 @@ class MainTest {
         "beat --id ' '|id must be"
       })
   void shouldRefuseMisuseWithExitCodeTwo(String line, String message) {
-    String[] args = line.replace("' '", "\u00a0").split(" ");
+    String[] args = line.replace("' '", "\u202e").split(" ");
 
     assertThat(phial.run(args)).isEqualTo(Main.MISUSED);
     assertThat(phial.err.toString()).contains(message).doesNotContain("\tat ");

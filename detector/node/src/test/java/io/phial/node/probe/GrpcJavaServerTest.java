@@ -13,6 +13,7 @@ import io.phial.node.outbound.Outbound;
 import io.phial.node.outbound.ProbeAllowList;
 import io.phial.protocol.ProbeResult;
 import io.vertx.core.Vertx;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -84,7 +85,8 @@ class GrpcJavaServerTest {
   }
 
   private static NettyServerBuilder builder() {
-    return NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0));
+    return NettyServerBuilder.forAddress(
+        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
   }
 
   private String start(NettyServerBuilder builder) throws Exception {

@@ -14,7 +14,7 @@ class BrokerBacklogTest {
   private static List<BrokerBacklog.State> play(String events) {
     var backlog = new BrokerBacklog();
     List<BrokerBacklog.State> states = new ArrayList<>();
-    for (char event : events.toCharArray()) {
+    for (int event : events.chars().toArray()) {
       switch (event) {
         case '?' -> backlog.onPing();
         case '!' -> states.add(backlog.onPong());
