@@ -1,5 +1,8 @@
 package io.phial.node.cli;
 
+import io.phial.core.spec.Cron;
+import java.util.concurrent.TimeUnit;
+
 /**
  * The forms of a cron expression that a scheduler reads otherwise than Phial, which follows
  * Debian's cron. See {@code crond.c} of BusyBox, and {@code cronexpr_parse.go} of Supercronic.
@@ -30,14 +33,23 @@ enum CronDialect {
       refuseIf(
           expression.matches("(.*[\\s,])?\\w+/.*"),
           "a step from one value; write a range, as in 5-59/10");
+    } else {
+      refuseIf(
+          (fields[3] + "," + weekdays).matches("(.*\\D)?0\\d.*"),
+          "a month or weekday with a leading zero; leave the zero out");
     }
     // They differ in when one of two day fields is enough.
-    String everyDay = this == BUSYBOX ? "\\*.+|1-31|0-6" : "\\*.+";
-    refuseIf(
-        !days.matches("[*?]")
-            && !weekdays.matches("[*?]")
-            && (days.matches(everyDay) || weekdays.matches(everyDay)),
-        "these two day fields together; set one of them to *");
+    if (!days.matches("[*?]") && !weekdays.matches("[*?]")) {
+      refuseIf(
+          days.startsWith("*")
+              || weekdays.startsWith("*")
+              || (this == BUSYBOX && isDaily(weekdays)),
+          "these two day fields together; set one of them to *");
+    }
+  }
+
+  private static boolean isDaily(String weekdays) {
+    return Cron.of("0 0 * * " + weekdays, "UTC").gapNanosMax() == TimeUnit.DAYS.toNanos(1);
   }
 
   private void refuseIf(boolean differs, String form) {

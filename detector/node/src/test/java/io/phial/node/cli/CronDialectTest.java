@@ -22,7 +22,9 @@ class CronDialectTest {
           5/10 * * * *             | BUSYBOX
           0 1,5/10 * * *           | BUSYBOX
           0 3 * * 7                | BUSYBOX
-          0 3 1-31 * 1             | BUSYBOX
+          0 3 15 * sun-sat         | BUSYBOX
+          05 03 1-31 10 1          | ''
+          0 3 * * 01               | SUPERCRONIC
           0 3 * * 0-7              | BUSYBOX SUPERCRONIC
           0 3 */2 * 1              | BUSYBOX SUPERCRONIC
           0 3 1 * */2              | BUSYBOX SUPERCRONIC
