@@ -51,6 +51,21 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
+        <configuration>
+          <filters combine.children="append">
+            <!-- A check is one blocking request. These parts would only enlarge the image. -->
+            <filter>
+              <artifact>org.apache.httpcomponents.core5:httpcore5</artifact>
+              <excludes>
+                <exclude>**/nio/**</exclude>
+                <exclude>**/reactor/**</exclude>
+                <exclude>**/pool/**</exclude>
+                <exclude>**/bootstrap/**</exclude>
+                <exclude>**/structured/**</exclude>
+              </excludes>
+            </filter>
+          </filters>
+        </configuration>
       </plugin>
     </plugins>
   </build>
