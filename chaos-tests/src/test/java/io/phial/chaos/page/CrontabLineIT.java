@@ -8,7 +8,6 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -86,10 +85,11 @@ class CrontabLineIT {
     }
     Files.write(work.resolve("out"), output);
 
-    assertThat(shell("dash", "cat out", pingUrl).start().waitFor()).isZero();
+    try (var site = new RecordingSite()) {
+      assertThat(shell("dash", "cat out", site.url()).start().waitFor()).isZero();
 
-    assertThat(page.get("/v1/clients/backup").path("payload").asText())
-        .isEqualTo("base64:" + Base64.getEncoder().encodeToString(output));
+      assertThat(site.requests.getLast().body()).isEqualTo(output);
+    }
   }
 
   @Test
