@@ -242,9 +242,11 @@ class ProfilesOverSocketsTest {
     return answer.get();
   }
 
+  /** Waits for the client, because a line is acknowledged before its owner has it. */
   private static JsonNode client(String id) throws Exception {
-    return new ObjectMapper()
-        .readTree(get("http://" + node.info().http() + "/v1/clients/" + id).body());
+    String uri = "http://" + node.info().http() + "/v1/clients/" + id;
+    until("the client " + id, () -> get(uri).statusCode() == 200);
+    return new ObjectMapper().readTree(get(uri).body());
   }
 
   private static HttpResponse<String> get(String uri) throws Exception {
