@@ -202,6 +202,13 @@ podDisruptionBudget:
   enabled: true
   maxUnavailable: 1
 
+# Keeps the nodes on different machines, in addition to your own affinity.
+#   preferred: they share one only if they must, and Phial warns if its loss would leave no majority.
+#   required:  a node stays Pending until it can have a machine of its own.
+#   none:      no rule and no warning, for a test cluster with one machine.
+podAntiAffinity: preferred
+
+# With ScheduleAnyway, this has no effect on machines that lack any of these labels.
 topologySpread:
   enabled: true
   keys: [topology.kubernetes.io/zone, kubernetes.io/hostname]

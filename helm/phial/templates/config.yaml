@@ -65,7 +65,7 @@
 {{- $expected = append $expected (dict "id" "_kubernetes/controller" "description" "Without it Phial misses failed Jobs and stuck rollouts") -}}
 {{- end -}}
 {{- with $expected }}{{ $_ := set $own "expectations" . }}{{ end -}}
-{{- $elsewhere := list "node.id" "node.bind" "node.advertise" "gossip.keys" "gossip.keys-file" "clients.secret" "clients.secret-file" "mqtt.broker.password" "mqtt.broker.password-file" -}}
+{{- $elsewhere := list "node.id" "node.machine" "node.bind" "node.advertise" "gossip.keys" "gossip.keys-file" "clients.secret" "clients.secret-file" "mqtt.broker.password" "mqtt.broker.password-file" -}}
 {{- $elsewhere = concat $elsewhere (list "expectations" "mutes" "webhooks.secret" "webhooks.secret-file" "alerts.receivers-file" "auth.open" "auth.jwks" "auth.kubernetes-jwks") -}}
 {{- range $key, $_ := .Values.node.config -}}
 {{- if or (has $key $elsewhere) (hasKey $own $key) (hasSuffix ".port" $key) (hasSuffix "-port" $key) (hasPrefix "machines." $key) -}}

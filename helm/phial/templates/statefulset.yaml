@@ -17,6 +17,16 @@
 {{- $ownPings := print (include "phial.fullname" .) "-pings" -}}
 {{- range .Values.expectations }}{{ with .pingSecret }}{{ if ne .name $ownPings }}{{ $pings = append $pings . }}{{ end }}{{ end }}{{ end -}}
 {{- $evict := "cluster-autoscaler.kubernetes.io/safe-to-evict" -}}
+{{- /* A spread constraint would not do: the scheduler ignores them all on a machine that lacks the label of one. */ -}}
+{{- $apart := default "preferred" .Values.podAntiAffinity -}}
+{{- $affinity := deepCopy (default (dict) .Values.affinity) -}}
+{{- if ne $apart "none" -}}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "phial.selectorLabels" . | fromYaml)) -}}
+{{- if eq $apart "preferred" }}{{ $term = dict "weight" 100 "podAffinityTerm" $term }}{{ end -}}
+{{- $field := print $apart "DuringSchedulingIgnoredDuringExecution" -}}
+{{- $given := default (dict) $affinity.podAntiAffinity -}}
+{{- $_ := set $affinity "podAntiAffinity" (set $given $field (append (default (list) (get $given $field)) $term)) -}}
+{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -86,7 +96,7 @@ spec:
       {{- with .Values.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.affinity }}
+      {{- with $affinity }}
       affinity: {{- toYaml . | nindent 8 }}
       {{- end }}
       containers:
@@ -97,6 +107,10 @@ spec:
           env:
             - name: PHIAL_NODE_ID
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            {{- if ne $apart "none" }}
+            - name: PHIAL_NODE_MACHINE
+              valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+            {{- end }}
             - name: PHIAL_NODE_BIND
               value: {{ .Values.node.bind | quote }}
             # Hazelcast has no TLS, so it listens only on this address.

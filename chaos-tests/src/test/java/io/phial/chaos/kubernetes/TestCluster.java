@@ -148,6 +148,7 @@ final class TestCluster {
   /** Installs or upgrades the chart, and waits until its answers are whole. */
   void install(String values) throws Exception {
     String api = "--set services.api.type=NodePort,services.api.plain=true";
+    api += machines.size() < 3 ? ",podAntiAffinity=none" : "";
     helm("upgrade --install phial -n phial " + api, CHART, "-f", file(values));
     awaitPhial();
   }

@@ -123,6 +123,7 @@ public record HealthSurvey(
    * @param epochMillis its wall clock
    * @param machines the conditions of dark machines, and of certificates
    * @param receivers the names of those to which it would send alerts
+   * @param host the machine that it runs on, or empty if it has not been told
    */
   public record Answer(
       String node,
@@ -131,7 +132,8 @@ public record HealthSurvey(
       ScanResult clients,
       List<NodeProblem> problems,
       List<Condition> machines,
-      List<String> receivers) {
+      List<String> receivers,
+      String host) {
     /** Rejects missing values, since an answer may come from another node. */
     public Answer {
       Objects.requireNonNull(node, "node");
@@ -139,6 +141,19 @@ public record HealthSurvey(
       problems = List.copyOf(problems);
       machines = List.copyOf(machines);
       receivers = List.copyOf(receivers);
+      host = Objects.requireNonNullElse(host, "");
+    }
+
+    /** Creates the answer of a node that does not know its machine. */
+    public Answer(
+        String node,
+        int slots,
+        long epochMillis,
+        ScanResult clients,
+        List<NodeProblem> problems,
+        List<Condition> machines,
+        List<String> receivers) {
+      this(node, slots, epochMillis, clients, problems, machines, receivers, "");
     }
   }
 
@@ -488,9 +503,31 @@ public record HealthSurvey(
 
   /** Returns the problems that only a comparison of the answers shows, each with its node. */
   public List<Map.Entry<String, NodeProblem>> differences() {
-    return Stream.of(wrongClocks(), missingReceivers())
+    return Stream.of(wrongClocks(), missingReceivers(), sharedMachines())
         .flatMap(it -> it.entrySet().stream())
         .toList();
+  }
+
+  /**
+   * Finds the machines that run several nodes, without which the rest are no majority. The first of
+   * those nodes has the problem.
+   */
+  private Map<String, NodeProblem> sharedMachines() {
+    int total = Math.max(remembered.size(), answers.size());
+    Map<String, NodeProblem> problems = new TreeMap<>();
+    answers.stream()
+        .filter(answer -> !answer.host.isEmpty())
+        .collect(Collectors.groupingBy(Answer::host))
+        .forEach((host, there) -> {
+          if (there.size() > 1 && 2 * there.size() >= total) {
+            List<String> ids = there.stream().map(Answer::node).sorted().toList();
+            String text =
+                "%s of %s nodes share the machine %s, so its loss would leave no majority: %s"
+                    .formatted(ids.size(), total, host, String.join(", ", ids));
+            problems.put(ids.getFirst(), new NodeProblem(NodeProblem.Cause.SHARED_MACHINE, text));
+          }
+        });
+    return problems;
   }
 
   /** Any node may come to send the alerts, so each needs the receivers of all the others. */

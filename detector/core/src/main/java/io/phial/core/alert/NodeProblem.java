@@ -57,7 +57,9 @@ public record NodeProblem(Cause cause, String text, long beganAgoMillis) {
     /** The node drops beats, falls behind with them, or keeps new clients waiting. */
     OVERLOAD,
     /** The settings have changed in a way that needs a restart. */
-    RESTART_NEEDED;
+    RESTART_NEEDED,
+    /** The majority depends on one machine. No node sends this cause, so older ones can lack it. */
+    SHARED_MACHINE;
 
     /**
      * Returns whether a rollout of new settings, or a restart of Kubernetes, has it for a while.
@@ -67,6 +69,7 @@ public record NodeProblem(Cause cause, String text, long beganAgoMillis) {
           || this == RECEIVERS_DIFFER
           || this == RESTART_NEEDED
           || this == MACHINES
+          || this == SHARED_MACHINE
           || this == TOKEN_KEYS;
     }
 

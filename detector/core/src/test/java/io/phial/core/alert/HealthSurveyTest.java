@@ -15,6 +15,7 @@ import io.phial.core.health.ExpectedSet;
 import io.phial.membership.gossip.PeerState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.wire.NodeInfo;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -281,5 +282,36 @@ class HealthSurveyTest {
     assertThat(survey(coverage, List.of(lost)).present(List.of()).conditions())
         .extracting(Condition::reason, Condition::beganAgoMillis)
         .containsExactly(tuple("this node is " + state + ", " + words + "; why", 4_000L));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a a a, n1",
+    "a b b, n2",
+    "a b c, ''",
+    "a, ''",
+    "a a, n1",
+    "a b, ''",
+    "a a b c, n1",
+    "a a b b c, ''",
+    "- - -, ''",
+    "a - -, ''"
+  })
+  void shouldWarnOfAMachineThatTheMajorityDependsOn(String hosts, String nodeWithProblem) {
+    List<Answer> answers = new ArrayList<>();
+    for (String host : hosts.split(" ", -1)) {
+      var none = ScanResult.sum(List.of());
+      String id = "n" + (answers.size() + 1);
+      answers.add(
+          new Answer(id, 0, 0, none, List.of(), List.of(), List.of(), host.replace("-", "")));
+    }
+    HealthSurvey survey = survey(answers.toArray(Answer[]::new));
+    assertThat(survey.present(List.of()).conditions())
+        .map(AlertTable.Condition::key)
+        .isEqualTo(
+            nodeWithProblem.isEmpty()
+                ? List.of()
+                : List.of(Alert.PROBLEM + nodeWithProblem + ":SHARED_MACHINE"));
+    assertThat(survey.canTell()).isTrue();
   }
 }

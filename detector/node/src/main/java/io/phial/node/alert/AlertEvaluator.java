@@ -207,7 +207,7 @@ public final class AlertEvaluator {
         || replicatedStore.loop().nowNanos() - heartbeat.atNanos > IDLE_NANOS + SILENCE_NANOS;
   }
 
-  /** Returns the clocks and receivers that differ. Only the evaluating node compares them. */
+  /** Returns what a comparison of the nodes shows. Only the evaluating node makes it. */
   public List<NodeProblem> differences() {
     return isEvaluating ? differences : List.of();
   }

@@ -141,7 +141,7 @@ public final class AlertService {
     return work.timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).otherwiseEmpty();
   }
 
-  /** Returns the clocks and receivers that differ, if this node compares them. */
+  /** Returns the problems that only a comparison of the nodes shows, if this node makes it. */
   public List<NodeProblem> differences() {
     return evaluator.differences();
   }

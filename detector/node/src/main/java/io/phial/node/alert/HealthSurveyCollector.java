@@ -20,6 +20,7 @@ import io.phial.node.config.AuthSettings;
 import io.phial.node.config.ControllerStatus;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
@@ -60,6 +61,7 @@ public final class HealthSurveyCollector {
 
   private final Vertx vertx;
   private final String selfId;
+  private final String host;
   private final NodeBus bus;
   private final ClusterQueries queries;
   private final MembershipSource members;
@@ -95,6 +97,7 @@ public final class HealthSurveyCollector {
     this.replicatedStore = replicatedStore;
     this.vertx = vertx;
     this.selfId = config.node().id();
+    this.host = config.get(Settings.NODE_MACHINE);
     this.bus = bus;
     this.queries = queries;
     this.members = members;
@@ -173,7 +176,8 @@ public final class HealthSurveyCollector {
                             ? certificates.conditions().stream()
                             : Stream.empty())
                     .toList(),
-                receivers.get()));
+                receivers.get(),
+                host));
   }
 
   private static Part find(ShardLoop shard, AlertTable.ScanRequest interest, long nowNanos) {

@@ -45,6 +45,11 @@ public final class Settings {
           .help(
               "Rack or data centre of this node. Nodes in different zones then watch each "
                   + "other and take over from each other.");
+  public static final Setting<String> NODE_MACHINE =
+      option("node.machine", ValueTypes.label(0, 253), "")
+          .help(
+              "The machine that this node runs on. Phial warns if the loss of one machine would "
+                  + "leave the nodes without a majority. The Helm chart sets it.");
   public static final Setting<Integer> NODE_CAPACITY =
       option("node.capacity", ValueTypes.integer(1, 1000), "100")
           .help(
