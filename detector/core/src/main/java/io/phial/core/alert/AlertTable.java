@@ -90,6 +90,9 @@ public final class AlertTable {
   /** Begins the key of a machine that is known as lost only from its groups. */
   static final String LOST = "lost:";
 
+  /** Begins the key of a dark machine on which the nodes have acted. */
+  public static final String ACTION = "action:";
+
   /** The usual limit of pods on a machine. */
   public static final int ON_MACHINE_MAX = 110;
 
@@ -506,6 +509,7 @@ public final class AlertTable {
     forEach(entry -> follow(entry, present));
     admit(present.clients.failing(), nowMillis);
     admitConditions(present, nowMillis);
+    forEach(this::keepWhileAgentIsAway);
     admitLostMachines(nowMillis);
     inhibit(nowMillis);
     severities.grade(entries.values(), present, nowMillis);
@@ -566,6 +570,19 @@ public final class AlertTable {
                 ? entry.beganAtMillis + condition.pendingMillis
                 : Math.min(entry.dueAtMillis, nowMillis + condition.pendingMillis);
       }
+    }
+  }
+
+  /** A node that restarts forgets the actions, but the machine is lost until its agent is back. */
+  private void keepWhileAgentIsAway(AlertEntry machine) {
+    if (machine.key.startsWith(ACTION)
+        && !machine.isFound
+        && !machine.isRetired
+        && machine.steadyAtMillis == 0
+        && watched().contains(machine.subject)) {
+      machine.isFound = true;
+      machine.isFailing = true;
+      machine.impact = machine.isWarning ? Impact.WARNING : Impact.CRITICAL;
     }
   }
 

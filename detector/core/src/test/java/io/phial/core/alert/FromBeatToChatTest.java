@@ -446,6 +446,39 @@ class FromBeatToChatTest {
     assertThat(news()).hasSize(4).endsWith("OPENED group:shop/web");
   }
 
+  @Test
+  void shouldKeepTheAlertOfALostMachineThatRestartedNodesHaveForgotten() {
+    start("_machines/m");
+    pass(30);
+    beating.clear();
+    pass(5);
+    String key = AlertTable.ACTION + "m:1";
+    machines =
+        List.of(new AlertTable.Condition(key, Alert.Kind.MACHINE, "_machines/m", 1, "is lost", 0));
+    pass(60);
+    machines = List.of();
+    table = new AlertTable(STEADY_SECONDS * 1_000L, false, table.rows());
+    pass(600);
+    assertThat(news()).containsExactly("OPENED " + key);
+    beating.add("_machines/m");
+    pass(60);
+    assertThat(news()).containsExactly("OPENED " + key, "CLOSED " + key);
+  }
+
+  @Test
+  void shouldNotMissTheAgentsOfMachinesThatAreNoLongerWatched() {
+    start("_machines/off", "_machines/healthy");
+    pass(30);
+    beating.remove("_machines/off");
+    pass(60);
+    assertThat(news()).containsExactly("OPENED client:_machines/off");
+    health.watchMachines(false);
+    beating.clear();
+    pass(600);
+    assertThat(news())
+        .containsExactly("OPENED client:_machines/off", "CLOSED client:_machines/off");
+  }
+
   /** A pod's successor may be ready a moment before its sidecar is counted. */
   @ParameterizedTest
   @ValueSource(strings = {"the controller is late", "another node evaluates"})

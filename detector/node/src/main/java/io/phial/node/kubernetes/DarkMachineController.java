@@ -188,7 +188,7 @@ final class DarkMachineController {
     }
     LOG.warn("machine {} {}", machine, text);
     // A chat hears only of new alerts, so each action has a key of its own.
-    String key = "action:" + machine + ":" + nowMillis;
+    String key = AlertTable.ACTION + machine + ":" + nowMillis;
     decide(machine, alert(key, machine, text, hit(action), action.isWhole()));
   }
 

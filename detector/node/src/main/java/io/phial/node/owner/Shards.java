@@ -126,6 +126,7 @@ public final class Shards {
       shard.gauges().watchLoad(config.clients().busyMax());
       shard.shard().blind().shareCounts(services);
       shard.owner().checkpointEvery(config.get(Settings.CLUSTER_CHECKPOINT).toNanos());
+      shard.health().watchMachines(!config.auth().machineAccount().isEmpty());
       shards.add(shard);
     }
     meter(meters);
