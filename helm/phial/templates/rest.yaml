@@ -70,6 +70,8 @@ spec:
       {{- if .Values.networkPolicy.clientsFrom }}
       from:
         {{- toYaml .Values.networkPolicy.clientsFrom | nindent 8 }}
+        - podSelector:
+            matchLabels: {{- include "phial.selectorLabels" . | replace "component: node" "component: test" | nindent 14 }}
         {{- if .Values.darkMachines.enabled }}
         - podSelector:
             matchLabels: {{- include "phial.selectorLabels" . | replace "component: node" "component: machine" | nindent 14 }}
@@ -82,6 +84,8 @@ spec:
       {{- if .Values.networkPolicy.apiFrom }}
       from:
         {{- toYaml .Values.networkPolicy.apiFrom | nindent 8 }}
+        - podSelector:
+            matchLabels: {{- include "phial.selectorLabels" . | replace "component: node" "component: test" | nindent 14 }}
         {{- if include "phial.hasController" . }}
         - podSelector:
             matchLabels: {{- include "phial.selectorLabels" . | replace "component: node" "component: controller" | nindent 14 }}

@@ -1,2 +1,2 @@
-/** Everything that Phial writes to the Kubernetes API. */
+/** What a node does for Kubernetes, and the programs of the chart's hooks. */
 package io.phial.node.kubernetes;
