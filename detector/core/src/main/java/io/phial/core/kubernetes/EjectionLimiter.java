@@ -9,12 +9,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits how many sick pods may leave their Service. Like Envoy's {@code max_ejection_percent}, it
- * limits that to half of a group, so a fault that all pods share cannot empty it. Not thread-safe.
+ * Limits how many sick pods may leave their Service early. Like Envoy's {@code
+ * max_ejection_percent}, it limits that to half of a group. If no pod of a group is well, it ejects
+ * none and keeps them all, so a fault that all pods share cannot empty the Service. Not
+ * thread-safe.
  *
  * <p>It needs no stored state. A sick pod asks every second, and each answer applies the limit
  * anew. If the limit shrinks or another node takes over, any excess ends with the next answer, or
@@ -56,18 +59,43 @@ public final class EjectionLimiter {
   public record Group(Set<String> alive, boolean isPartial, int ready) {}
 
   /**
-   * The answer to a pod.
+   * What a pod says when it asks.
    *
-   * @param grantMs how long it may stay out of its Service; 0 if it must serve
-   * @param reason why it must serve, or empty
+   * @param isEjected whether it holds a grant, which may be another node's
+   * @param isUnready whether its own probe has taken it out of its Service
    */
-  public record Decision(long grantMs, String reason) {}
+  public record Request(String id, State state, boolean isEjected, boolean isUnready) {}
+
+  /**
+   * The answer to a pod. With two zeros, its own probe decides.
+   *
+   * @param grantMs how long it may stay out of its Service
+   * @param reason why it may not, or empty
+   * @param keepMs how long it may stay in its Service although its own probe fails
+   */
+  public record Decision(long grantMs, String reason, long keepMs) {}
 
   /** Since when a pod is ejected, and how many ready pods that has left. */
   private record Grant(long sinceNanos, long readyAfter) {}
 
-  /** A sick pod, when it asked last, and its grant if it is ejected. */
-  private record Sick(String id, State state, long askedNanos, @Nullable Grant grant) {
+  /** A sick pod, when it asked last, its grant if it is ejected, and until when it is kept. */
+  private record Sick(
+      String id,
+      State state,
+      long askedNanos,
+      @Nullable Grant grant,
+      boolean isServing,
+      long keptUntilNanos) {
+    Sick(Request request, long nowNanos, @Nullable Grant grant, long keptNanos) {
+      this(
+          request.id,
+          request.state,
+          nowNanos,
+          grant,
+          !request.isEjected && !request.isUnready,
+          nowNanos + keptNanos);
+    }
+
     boolean isOut() {
       return grant != null;
     }
@@ -84,25 +112,27 @@ public final class EjectionLimiter {
     return id.substring(0, id.lastIndexOf('/') + 1);
   }
 
-  /**
-   * Answers a pod, or returns nothing if only an incomplete list speaks against it.
-   *
-   * @param isEjected whether the pod says that it holds a grant, which may be another node's
-   */
-  public Optional<Decision> ask(
-      String id, State state, boolean isEjected, Group group, long nowNanos) {
+  /** Answers a pod, or returns nothing if only an incomplete list speaks against it. */
+  public Optional<Decision> ask(Request request, Group group, long nowNanos) {
+    String id = request.id;
+    boolean isEjected = request.isEjected;
     String tenant = ClientIds.tenant(id);
     Map<String, Sick> own = groups.computeIfAbsent(groupOf(id), first -> new HashMap<>());
     expire(own, nowNanos);
     Sick before = own.remove(id);
     pods.add(tenant, before == null ? 0 : -1);
-    if (state == State.WELL) {
-      return Optional.of(new Decision(0, "it is well"));
+    if (request.state == State.WELL) {
+      return Optional.of(new Decision(0, "it is well", 0));
     } else if (pods.of(tenant) >= PER_TENANT_MAX || pods.total() >= PODS_MAX) {
-      return Optional.of(new Decision(0, "too many pods are sick to keep track of them"));
+      return Optional.of(new Decision(0, "too many pods are sick to keep track of them", 0));
     }
     pods.add(tenant, 1);
     List<Sick> others = List.copyOf(own.values());
+    long keptNanos = keptNanos(request, before, others, group, nowNanos);
+    if (keptNanos > 0) {
+      own.put(id, new Sick(request, nowNanos, null, keptNanos));
+      return Optional.of(new Decision(0, "no pod of its group is well", keptNanos / Nanos.MILLI));
+    }
     // A pod whose grant was lost on its way is still among the ready ones.
     Grant held = (before == null || !isEjected) ? null : before.grant;
     // A pod that another node has ejected is already missing from the ready ones.
@@ -110,19 +140,37 @@ public final class EjectionLimiter {
         held != null
             ? held
             : new Grant(nowNanos, ready(others, group, nowNanos) - (isEjected ? 0 : 1));
-    Sick asker = new Sick(id, state, nowNanos, isEjected ? grant : null);
+    Sick asker = new Sick(request, nowNanos, isEjected ? grant : null, 0);
     // Not every pod that is heard gets traffic: it may be unready, or belong to another workload of
     // the same name.
     long staying = held != null ? group.ready : grant.readyAfter;
     String objection = objection(asker, held != null, staying, others, group);
     if (!objection.isEmpty() && group.isPartial) {
       own.put(
-          id, (before != null && before.isOut()) ? before : new Sick(id, state, nowNanos, null));
+          id, (before != null && before.isOut()) ? before : new Sick(request, nowNanos, null, 0));
       return Optional.empty();
     }
-    own.put(id, new Sick(id, state, nowNanos, objection.isEmpty() ? grant : null));
+    own.put(id, new Sick(request, nowNanos, objection.isEmpty() ? grant : null, 0));
     return Optional.of(
-        new Decision(objection.isEmpty() ? GRANT_NANOS / Nanos.MILLI : 0, objection));
+        new Decision(objection.isEmpty() ? GRANT_NANOS / Nanos.MILLI : 0, objection, 0));
+  }
+
+  /** Returns for how long a pod may overrule its own probe, which is 0 while any pod is well. */
+  private static long keptNanos(
+      Request request, @Nullable Sick before, List<Sick> others, Group group, long nowNanos) {
+    Sick asker = new Sick(request, nowNanos, before == null ? null : before.grant, 0);
+    List<Sick> sick = Stream.concat(Stream.of(asker), others.stream()).toList();
+    Set<String> ids = sick.stream().map(Sick::id).collect(Collectors.toSet());
+    if (!ids.containsAll(group.alive) || sick.stream().anyMatch(it -> it.state != State.DEAD)) {
+      return 0;
+    }
+    // A ready pod that is not among the sick has no sidecar, or one that cannot reach the nodes.
+    long serving = sick.stream().filter(Sick::isServing).count();
+    if (!group.isPartial && ready(sick, group, nowNanos) <= serving) {
+      return GRANT_NANOS;
+    }
+    // The count may only be late, so that doubt ends nothing early.
+    return before == null ? 0 : Math.max(0, before.keptUntilNanos - nowNanos);
   }
 
   private static String objection(

@@ -4,6 +4,7 @@ import static io.phial.common.Nanos.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.kubernetes.EjectionLimiter.Group;
+import io.phial.core.kubernetes.EjectionLimiter.Request;
 import io.phial.core.kubernetes.EjectionLimiter.State;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -67,7 +68,10 @@ class EjectionLimiterTest {
   void shouldNeitherRenewNorRevokeWithAnIncompleteList() {
     assertThat(isGranted("a", State.DEAD, -1, "b", "c")).isTrue();
     assertThat(
-            ejections.ask("shop/web/a", State.DEAD, true, new Group(Set.of(), true, -1), nowNanos))
+            ejections.ask(
+                new Request("shop/web/a", State.DEAD, true, false),
+                new Group(Set.of(), true, -1),
+                nowNanos))
         .isEmpty();
     assertThat(isGranted("b", State.DEAD, -1, "c")).isFalse();
   }
@@ -91,7 +95,10 @@ class EjectionLimiterTest {
   @Test
   void shouldAdoptAGrantOnceTheListIsComplete() {
     assertThat(
-            ejections.ask("shop/web/a", State.DEAD, true, new Group(Set.of(), true, 1), nowNanos))
+            ejections.ask(
+                new Request("shop/web/a", State.DEAD, true, false),
+                new Group(Set.of(), true, 1),
+                nowNanos))
         .isEmpty();
     assertThat(staysEjected("a", 1, "b")).isTrue();
   }
@@ -108,18 +115,55 @@ class EjectionLimiterTest {
   }
 
   @Test
+  void shouldKeepAllPodsOnlyWhileNoneIsWell() {
+    assertThat(isGranted("a", State.DEAD, 3, "b", "c")).isTrue();
+    assertThat(keptMillis("b", false, 3, "c")).isZero();
+    assertThat(keptMillis("c", false, 3, "c"))
+        .as("before the list or the count knows")
+        .isPositive();
+    assertThat(isGranted("a", State.DEAD, 2)).isFalse();
+    assertThat(keptMillis("a", false, 2)).isPositive();
+    assertThat(isGranted("c", State.WELL, 3, "c")).isFalse();
+    assertThat(keptMillis("b", false, 3, "c")).isZero();
+  }
+
+  @Test
+  void shouldKeepNoPodBesideOneThatPassesSomeChecks() {
+    isGranted("a", State.FAILING, -1, "a");
+    assertThat(keptMillis("b", false, -1, "a")).isZero();
+  }
+
+  @Test
+  void shouldKeepNoPodBesideAReadyOneThatTheNodesDoNotHear() {
+    assertThat(keptMillis("a", false, 2)).isZero();
+    assertThat(keptMillis("a", true, 1)).isZero();
+    assertThat(keptMillis("a", true, 0)).as("once that is unready too").isPositive();
+  }
+
+  @Test
+  void shouldNeitherRenewNorEndKeepingWhileTheCountMayBeLate() {
+    assertThat(keptMillis("a", false, 1)).isEqualTo(8_000);
+    for (int second = 1; second < 10; second++) {
+      nowNanos += SECOND;
+      assertThat(keptMillis("a", false, 2)).isEqualTo(Math.max(0, 8 - second) * 1_000L);
+    }
+  }
+
+  @Test
   void shouldLetNoTenantUseUpTheTable() {
     Group group = new Group(Set.of("x", "y"), false, -1);
     for (int i = 0; i < 11 * EjectionLimiter.PER_TENANT_MAX; i++) {
       var decision =
-          ejections.ask("flood/" + i + "/a", State.DEAD, false, group, nowNanos).orElseThrow();
+          ejections
+              .ask(new Request("flood/" + i + "/a", State.DEAD, false, false), group, nowNanos)
+              .orElseThrow();
       assertThat(decision.grantMs() > 0).isEqualTo(i < EjectionLimiter.PER_TENANT_MAX);
     }
     assertThat(isGranted("a", State.DEAD, -1, "b")).isTrue();
     ejections.sweep(nowNanos + EjectionLimiter.GRANT_NANOS);
     assertThat(
             ejections
-                .ask("flood/new/a", State.DEAD, false, group, nowNanos)
+                .ask(new Request("flood/new/a", State.DEAD, false, false), group, nowNanos)
                 .orElseThrow()
                 .grantMs())
         .isPositive();
@@ -169,7 +213,7 @@ class EjectionLimiterTest {
         if (!isLossy && second - changedAt > 9) {
           assertThat(out)
               .as("seed %s at %s", seed, second)
-              .isEqualTo(Math.min(sick.size(), pods.size() / 2));
+              .isEqualTo(alive.length == 0 ? 0 : Math.min(sick.size(), pods.size() / 2));
         }
         excessSeconds = out > pods.size() / 2 ? excessSeconds + 1 : 0;
         excessSeconds = shrunkAt == second ? 0 : excessSeconds;
@@ -186,17 +230,21 @@ class EjectionLimiterTest {
     return isGranted;
   }
 
+  private long keptMillis(String pod, boolean isUnready, int ready, String... alive) {
+    return ask(new Request("shop/web/" + pod, State.DEAD, false, isUnready), ready, alive).keepMs();
+  }
+
   private boolean staysEjected(String pod, int ready, String... alive) {
     return isGranted(pod, State.DEAD, true, ready, alive);
   }
 
   private boolean isGranted(
       String pod, State state, boolean isEjected, int ready, String... alive) {
+    return ask(new Request("shop/web/" + pod, state, isEjected, false), ready, alive).grantMs() > 0;
+  }
+
+  private EjectionLimiter.Decision ask(Request request, int ready, String... alive) {
     Set<String> ids = Set.of(alive).stream().map("shop/web/"::concat).collect(Collectors.toSet());
-    return ejections
-            .ask("shop/web/" + pod, state, isEjected, new Group(ids, false, ready), nowNanos)
-            .orElseThrow()
-            .grantMs()
-        > 0;
+    return ejections.ask(request, new Group(ids, false, ready), nowNanos).orElseThrow();
   }
 }

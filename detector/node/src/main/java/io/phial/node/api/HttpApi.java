@@ -203,7 +203,7 @@ public final class HttpApi {
   @FunctionalInterface
   public interface EjectionDecider {
     /** Returns the answer of {@link EjectionLimiter#ask}, or fails if there is none. */
-    Future<EjectionLimiter.Decision> ask(String id, EjectionLimiter.State state, boolean isEjected);
+    Future<EjectionLimiter.Decision> ask(EjectionLimiter.Request request);
   }
 
   /** Lets unhealthy pods ask to leave their Services too. Call before starting. */
@@ -222,11 +222,13 @@ public final class HttpApi {
           }
           var state = EjectionLimiter.State.valueOf(word.toUpperCase(Locale.ROOT));
           boolean isEjected = Boolean.parseBoolean(parameters.get("ejected"));
+          boolean isUnready = Boolean.parseBoolean(parameters.get("unready"));
+          var asked = new EjectionLimiter.Request(id, state, isEjected, isUnready);
           json(
               queue,
               request,
               rights,
-              () -> decider.ask(id, state, isEjected).map(Json::encode).map(Buffer::buffer));
+              () -> decider.ask(asked).map(Json::encode).map(Buffer::buffer));
         });
   }
 

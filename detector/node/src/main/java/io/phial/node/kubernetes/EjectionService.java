@@ -5,7 +5,7 @@ import io.phial.common.Nanos;
 import io.phial.core.health.Health;
 import io.phial.core.kubernetes.EjectionLimiter;
 import io.phial.core.kubernetes.EjectionLimiter.Decision;
-import io.phial.core.kubernetes.EjectionLimiter.State;
+import io.phial.core.kubernetes.EjectionLimiter.Request;
 import io.phial.node.admin.Expectations;
 import io.phial.node.api.ClientJson;
 import io.phial.node.api.ClientsQuery;
@@ -38,8 +38,6 @@ public final class EjectionService {
 
   /** A larger group counts as this large, which only lowers its limit. */
   private static final int LISTED_MAX = 1_000;
-
-  record Request(String id, State state, boolean isEjected) {}
 
   private final String selfId;
   private final NodeBus bus;
@@ -76,9 +74,8 @@ public final class EjectionService {
   /**
    * Asks the deciding node. Fails if there is none, or if it does not know the group well enough.
    */
-  public Future<Decision> ask(String id, State state, boolean isEjected) {
+  public Future<Decision> ask(Request request) {
     String node = decidingNode();
-    Request request = new Request(id, state, isEjected);
     return node.equals(selfId)
         ? decide(request)
         : bus.request(node, OPERATION, Buffer.buffer(Json.encode(request)), TIMEOUT)
@@ -93,7 +90,7 @@ public final class EjectionService {
     if (!members.all().majority() || !decidingNode().equals(selfId)) {
       return Future.failedFuture("node " + selfId + " does not decide on ejections");
     }
-    return list(EjectionLimiter.groupOf(request.id)).compose(list -> decide(request, list));
+    return list(EjectionLimiter.groupOf(request.id())).compose(list -> decide(request, list));
   }
 
   private synchronized Future<ClientsResponse> list(String group) {
@@ -109,7 +106,7 @@ public final class EjectionService {
   }
 
   private synchronized Future<Decision> decide(Request request, ClientsResponse list) {
-    String prefix = EjectionLimiter.groupOf(request.id);
+    String prefix = EjectionLimiter.groupOf(request.id());
     Set<String> alive =
         list.clients().stream()
             .filter(row ->
@@ -118,7 +115,7 @@ public final class EjectionService {
             .map(ClientJson::id)
             .collect(Collectors.toSet());
     String plain = Expectation.groupOf(prefix);
-    String kind = PodIds.kindOf(plain, request.id.substring(prefix.length()));
+    String kind = PodIds.kindOf(plain, request.id().substring(prefix.length()));
     // A workload keeps its kind in its id after its namesake has gone.
     String id = expectations.groups().containsKey(plain) ? plain : PodIds.withKind(plain, kind);
     Expectation expected = expectations.groups().get(id);
@@ -127,7 +124,7 @@ public final class EjectionService {
         new EjectionLimiter.Group(
             alive, list.partial(), management == null ? -1 : management.ready());
     return ejections
-        .ask(request.id, request.state, request.isEjected, group, System.nanoTime())
+        .ask(request, group, System.nanoTime())
         .map(Future::succeededFuture)
         .orElseGet(() -> Future.failedFuture("some pods of " + prefix + " may be missing"));
   }

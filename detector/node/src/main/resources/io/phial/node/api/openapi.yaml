@@ -837,7 +837,8 @@ paths:
       summary: Ask whether a sick pod may leave its Service
       description: >-
         For sidecars, which repeat it every second. One node grants it to at most half of the pod's
-        group, and never to its last ready pod. After a 503, an earlier grant holds until it expires.
+        group, and never to its last ready pod. If no pod of the group is well, it keeps them all instead.
+        After a 503, an earlier answer holds until it expires.
       parameters:
         - {name: id, in: path, required: true, description: "The pod's id, percent-encoded. Its group ends at the last slash.", schema: *idText}
         - name: state
@@ -848,6 +849,10 @@ paths:
         - name: ejected
           in: query
           description: The pod holds a grant that has not expired. A node that takes over the decisions can then renew it.
+          schema: {type: boolean, default: false}
+        - name: unready
+          in: query
+          description: The pod's own probe has taken it out of its Service.
           schema: {type: boolean, default: false}
       responses:
         '200':

@@ -362,8 +362,9 @@ Ejection:
   type: object
   required: [grantMs, reason]
   properties:
-    grantMs: {type: integer, format: int64, description: 'How long it may stay out, counted from its request. 0 if it must serve.'}
-    reason: {type: string, description: Why it must serve. Otherwise empty.}
+    grantMs: {type: integer, format: int64, description: 'How long it may stay out, counted from its request. 0 if it is not ejected.'}
+    reason: {type: string, description: Why it is not ejected. Otherwise empty.}
+    keepMs: {type: integer, format: int64, description: 'How long it may stay in although its own probe fails, counted from its request.'}
 
 GoodbyeReply:
   description: Answers a graceful shutdown, a failure or the results of checks.
