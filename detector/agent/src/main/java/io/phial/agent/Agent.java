@@ -51,7 +51,7 @@ final class Agent implements AutoCloseable {
   private final RegistrationFailureLog unregistered;
   private final LivenessReporter reporter;
   private final FailedCheckReporter failures;
-  private final @Nullable EjectionLease ejection;
+  private final @Nullable ReadinessEndpoints readiness;
   private final PhialWatcher peers;
   private final OwnVerdictCache own;
   private final EmbeddedHttpServer api;
@@ -59,7 +59,6 @@ final class Agent implements AutoCloseable {
   private final ScheduledThreadPoolExecutor watcher = loop("phial-agent-watch");
   private final ScheduledThreadPoolExecutor poller = loop("phial-agent-peers");
   private final ScheduledThreadPoolExecutor teller = loop("phial-agent-failures");
-  private final ScheduledThreadPoolExecutor asker = loop("phial-agent-ejection");
   private final ScheduledThreadPoolExecutor beatExecutor = loop("phial-agent-beats");
   private final List<Future<?>> tasks = new ArrayList<>();
   private volatile long turnNanos = System.nanoTime();
@@ -78,24 +77,13 @@ final class Agent implements AutoCloseable {
             ? new PushedBeatWatch(
                 System::nanoTime, PUSH_TIMEOUT_INTERVALS * config.interval().toNanos())
             : null;
-    EjectionLease ejector =
-        config.ejects()
-            ? new EjectionLease(
-                config.failures(),
-                config.probe().delay(),
-                new EjectionRequests(config),
-                asker,
-                System::nanoTime,
-                log)
-            : null;
-    this.ejection = ejector;
+    this.readiness = config.ejects() ? new ReadinessEndpoints(config, proc, log) : null;
     this.reporter =
         new LivenessReporter(
             watches(config, proc, push),
             push,
             startCount ->
-                new SdkSender(
-                    config, incarnation.updateAndGet(Agent::nextIncarnation), ejector, log),
+                new SdkSender(config, incarnation.updateAndGet(Agent::nextIncarnation), log),
             log,
             config.payload(),
             config.exitWait().toNanos(),
@@ -168,7 +156,7 @@ final class Agent implements AutoCloseable {
   }
 
   private StatusHttpServer healthPort() throws IOException {
-    return new HealthServer(reporter, ejection, () -> System.nanoTime() - turnNanos, STUCK_NANOS)
+    return new HealthServer(reporter, readiness, () -> System.nanoTime() - turnNanos, STUCK_NANOS)
         .bind(config.healthBind(), config.healthPort());
   }
 
@@ -203,6 +191,10 @@ final class Agent implements AutoCloseable {
 
   void start() {
     api.start();
+    if (readiness != null) {
+      reporter.alsoTell(readiness::onCheck);
+      readiness.start();
+    }
     if (health != null) {
       health.start();
     }
@@ -310,7 +302,9 @@ final class Agent implements AutoCloseable {
     tasks.forEach(task -> task.cancel(false));
     watcher.shutdownNow();
     poller.shutdownNow();
-    asker.shutdownNow();
+    if (readiness != null) {
+      readiness.close();
+    }
     beatExecutor.shutdownNow();
     api.close();
     peers.close();
@@ -323,14 +317,11 @@ final class Agent implements AutoCloseable {
   private static final class SdkSender implements HeartbeatSender, ConnectionStatusListener {
     private final Phial phial;
     private final Consumer<String> results;
-    private final @Nullable EjectionLease ejection;
-    private final AgentConfig config;
+    private final DueChecks checks;
     private final Log log;
-    private long checkedNanos = System.nanoTime();
 
-    SdkSender(AgentConfig config, long incarnation, @Nullable EjectionLease ejection, Log log) {
-      this.config = config;
-      this.ejection = ejection;
+    SdkSender(AgentConfig config, long incarnation, Log log) {
+      this.checks = new DueChecks(config);
       this.log = log;
       this.phial = client(config, incarnation).listener(this).connect();
       this.results = FailedChecks.resultsOf(phial, config.interval(), config.failures());
@@ -343,35 +334,16 @@ final class Agent implements AutoCloseable {
 
     @Override
     public void checked(String problem) {
-      // A slow check stands for all that were due meanwhile.
-      long intervalNanos = config.interval().toNanos();
-      long nowNanos = System.nanoTime();
-      long tookNanos =
-          Math.min(nowNanos - checkedNanos + intervalNanos / 4, config.timeout().toNanos());
-      checkedNanos = nowNanos;
-      for (long i = Math.max(1, tookNanos / intervalNanos); i > 0; i--) {
-        results.accept(problem);
-        if (ejection != null) {
-          ejection.onCheck(problem);
-        }
-      }
-    }
-
-    private void onEnd() {
-      if (ejection != null) {
-        ejection.onEnd();
-      }
+      checks.forEach(() -> results.accept(problem));
     }
 
     @Override
     public void left(String how) {
-      onEnd();
       phial.left(how);
     }
 
     @Override
     public void gone(String how) {
-      onEnd();
       phial.gone(how);
     }
 

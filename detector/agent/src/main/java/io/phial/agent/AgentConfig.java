@@ -49,7 +49,8 @@ import org.jspecify.annotations.Nullable;
  * @param refusedIsGone whether a refused connection means that the program is gone
  * @param startLimit how long the program may take to pass its first check
  * @param exitWait how long to wait for the pod to end before reporting an exit as a crash
- * @param ejects whether the agent decides on the readiness of its pod
+ * @param ejects whether the agent takes part in the readiness of its pod
+ * @param readiness the probe that then applies unless the nodes overrule it
  * @param payload sent with the first beat; may be empty
  * @param port of the local API
  * @param users who may call it
@@ -79,6 +80,7 @@ record AgentConfig(
     Duration startLimit,
     Duration exitWait,
     boolean ejects,
+    PodReadiness readiness,
     String payload,
     int port,
     LocalUsers users,
@@ -229,6 +231,7 @@ record AgentConfig(
           exitWait(environment),
           valid(AgentOption.EJECT, "true or false", List.of("true", "false")::contains)
               .equals("true"),
+          PodReadiness.of(environment, problems),
           optional(
               AgentOption.PAYLOAD,
               "at most 64 bytes of printable UTF-8 without spaces",

@@ -68,8 +68,8 @@ enum AgentOption {
           + " 500ms in other pods, otherwise 0s."),
   EJECT(
       "false",
-      "Serve /readyz on the health port. It fails until the first good check, and while the nodes"
-          + " eject the program because it is sick."),
+      "Serve /readyz on the health port. It fails until the first good check, while the nodes"
+          + " eject the sick program, and after 30 s of failed checks unless its whole group fails."),
   PAYLOAD("", "Payload of the first heartbeat, up to 64 bytes without spaces."),
   PORT(
       "7171",

@@ -13,8 +13,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Calls {@code /v1/ejections}, and stays with a node while it answers. Not thread-safe. */
-final class EjectionRequests implements EjectionLease.Nodes {
+final class EjectionRequests {
   private static final Pattern GRANT = Pattern.compile("\"grantMs\":(\\d{1,5})\\b");
+  private static final Pattern KEEP = Pattern.compile("\"keepMs\":(\\d{1,5})\\b");
 
   private final AgentConfig config;
   private @Nullable NodeApi preferred;
@@ -23,8 +24,7 @@ final class EjectionRequests implements EjectionLease.Nodes {
     this.config = config;
   }
 
-  @Override
-  public long ask(String state, boolean isEjected) throws IOException {
+  EjectionLease.Grant ask(String state, boolean isEjected, boolean isUnready) throws IOException {
     NodeApi node = preferred;
     preferred = null;
     if (node == null) {
@@ -37,19 +37,28 @@ final class EjectionRequests implements EjectionLease.Nodes {
     String id = NodeApi.encoded(config.id());
     HttpURLConnection request =
         node.request(
-            "/v1/ejections/" + id + "?state=" + state + "&ejected=" + isEjected,
+            "/v1/ejections/"
+                + id
+                + "?state="
+                + state
+                + "&ejected="
+                + isEjected
+                + (isUnready ? "&unready=true" : ""),
             ProtocolTimes.EJECTION_ANSWER_MILLIS);
     request.setRequestMethod("PUT");
     if (request.getResponseCode() != 200) {
       throw new IOException(AccessErrorText.describe(request));
     }
     try (InputStream body = request.getInputStream()) {
-      Matcher grant = GRANT.matcher(new String(body.readNBytes(4_096), StandardCharsets.UTF_8));
+      String answer = new String(body.readNBytes(4_096), StandardCharsets.UTF_8);
+      Matcher grant = GRANT.matcher(answer);
+      Matcher keep = KEEP.matcher(answer);
       if (!grant.find()) {
         throw new IOException("the answer has no grantMs");
       }
       preferred = node;
-      return Long.parseLong(grant.group(1));
+      return new EjectionLease.Grant(
+          Long.parseLong(grant.group(1)), keep.find() ? Long.parseLong(keep.group(1)) : 0);
     }
   }
 }

@@ -1,21 +1,21 @@
 package io.phial.agent;
 
 import io.phial.agent.StatusHttpServer.Answer;
+import io.phial.agent.StatusHttpServer.Handler;
 import io.phial.client.ConnectionStatus;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves {@code /livez} and {@code /metrics}. It serves {@code /readyz} only with {@code --eject},
- * because otherwise the agent must never take the watched program out of service.
+ * Serves {@code /livez} and {@code /metrics}. It serves the paths of readiness only with {@code
+ * --eject}, because otherwise the agent must never take the watched program out of service.
  */
 final class HealthServer {
   private final LivenessReporter reporter;
-  private final @Nullable EjectionLease ejection;
+  private final @Nullable ReadinessEndpoints readiness;
   private final LongSupplier sinceTurnNanos;
   private final long stuckNanos;
 
@@ -27,10 +27,10 @@ final class HealthServer {
    */
   HealthServer(
       LivenessReporter reporter,
-      @Nullable EjectionLease ejection,
+      @Nullable ReadinessEndpoints readiness,
       LongSupplier sinceTurnNanos,
       long stuckNanos) {
-    this.ejection = ejection;
+    this.readiness = readiness;
     this.reporter = reporter;
     this.sinceTurnNanos = sinceTurnNanos;
     this.stuckNanos = stuckNanos;
@@ -38,19 +38,10 @@ final class HealthServer {
 
   /** Binds the port. The caller starts and closes the server. */
   StatusHttpServer bind(String address, int port) throws IOException {
-    Map<String, Supplier<Answer>> paths =
-        new HashMap<>(Map.of("/livez", this::live, "/metrics", this::metrics));
-    EjectionLease own = ejection;
-    if (own != null) {
-      paths.put("/readyz", () -> ready(own));
-    }
+    Map<String, Handler> paths = new HashMap<>(readiness == null ? Map.of() : readiness.paths());
+    paths.put("/livez", Handler.of(this::live));
+    paths.put("/metrics", Handler.of(this::metrics));
     return new StatusHttpServer(address, port, paths);
-  }
-
-  Answer ready(EjectionLease own) {
-    return (reporter.isDraining() || (reporter.hasStarted() && !own.isDelayed()))
-        ? new Answer(own.isEjected() ? 503 : 200, own.note() + "\n")
-        : new Answer(503, "not started\n");
   }
 
   private Answer live() {
@@ -74,7 +65,7 @@ final class HealthServer {
     text.append("phial_agent_acknowledged ");
     text.append(status == null ? 0 : status.acknowledged()).append('\n');
     text.append("phial_agent_ejected ");
-    text.append((ejection != null && ejection.isEjected()) ? 1 : 0).append('\n');
+    text.append((readiness != null && readiness.isEjected()) ? 1 : 0).append('\n');
     return new Answer(200, text.toString());
   }
 }

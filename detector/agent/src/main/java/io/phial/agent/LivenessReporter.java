@@ -3,6 +3,7 @@ package io.phial.agent;
 import io.phial.agent.WatchResult.State;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +50,7 @@ final class LivenessReporter {
   private volatile boolean leaving;
   private volatile boolean ending;
   private volatile BooleanSupplier isPodEnding = () -> false;
-  private volatile boolean isDraining;
+  private volatile Consumer<WatchResult> onCheck = seen -> {};
   private volatile boolean isBeatingApart;
   private long birth;
   private volatile String detail = "not checked yet";
@@ -116,6 +117,11 @@ final class LivenessReporter {
     isPodEnding = condition;
   }
 
+  /** Names who else gets the result of each full check. It must not block. */
+  void alsoTell(Consumer<WatchResult> listener) {
+    onCheck = listener;
+  }
+
   /** Says that another thread calls {@link #beat}, because a check may outlast the interval. */
   void beatApart() {
     isBeatingApart = true;
@@ -127,18 +133,9 @@ final class LivenessReporter {
       beat();
     }
     // Check without the lock, so a hung program does not block API calls.
-    WatchResult worst = null;
-    long seenBirth = 0;
-    for (ProgramWatch watch : watches) {
-      WatchResult seen = watch.look();
-      seenBirth = Math.max(seenBirth, seen.birth());
-      if (worst == null || rank(seen.state()) > rank(worst.state())) {
-        worst = seen;
-      }
-    }
-    if (worst != null) {
-      take(worst, seenBirth);
-    }
+    WatchResult seen = ProgramWatch.lookAtAll(watches);
+    onCheck.accept(seen);
+    take(seen, seen.birth());
   }
 
   /** A beat only shows that the agent is there, so it does not wait for a slow check. */
@@ -174,16 +171,6 @@ final class LivenessReporter {
     }
   }
 
-  private static int rank(State state) {
-    return switch (state) {
-      case ALIVE -> 0;
-      case SILENT -> 1;
-      case ABSENT -> 2;
-      case GONE -> 3;
-      case CRASHED -> 4;
-    };
-  }
-
   private synchronized void take(WatchResult seen, long seenBirth) {
     if (stopped) {
       return;
@@ -196,7 +183,6 @@ final class LivenessReporter {
     }
     settleExit((seenBirth != 0 && seenBirth != birth) || seen.is(State.ALIVE));
     if (isPodEnding.getAsBoolean()) {
-      isDraining = hasStarted() && rank(seen.state()) < rank(State.ABSENT);
       leaveWithPod();
       return;
     } else if (exit != null) {
@@ -351,16 +337,6 @@ final class LivenessReporter {
   /** True while an exit is not reported yet. A {@link #glance} after the wait reports it. */
   boolean isExitWaiting() {
     return exit != null;
-  }
-
-  /** True while the program of an ending pod still runs. A Service falls back on such pods. */
-  boolean isDraining() {
-    return isDraining;
-  }
-
-  /** True if the program has passed a check since it last started, and has not exited. */
-  boolean hasStarted() {
-    return isDraining || (sender != null && exit == null);
   }
 
   /** True while the agent can observe the program's exit. */

@@ -1,6 +1,7 @@
 package io.phial.agent;
 
 import io.phial.agent.StatusHttpServer.Answer;
+import io.phial.agent.StatusHttpServer.Handler;
 import io.phial.client.FailedChecks;
 import io.phial.client.Phial;
 import io.phial.protocol.FailedCheck;
@@ -12,16 +13,13 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a misconfigured agent running in a pod. A crash-looping sidecar makes its pod unready,
  * which would take the program out of service.
  */
 final class MisconfiguredAgent {
-  private static final long UNREADY_NANOS = 30_000_000_000L;
-
   private MisconfiguredAgent() {}
 
   /**
@@ -32,7 +30,14 @@ final class MisconfiguredAgent {
   static void stay(List<String> problems, AgentConfig config, PrintStream err, long millis)
       throws InterruptedException {
     problems.forEach(err::println);
-    try (StatusHttpServer server = config.healthPort() == 0 ? null : bind(config)) {
+    try (var readiness =
+            config.ejects()
+                ? new ReadinessEndpoints(config, Path.of("/proc"), new Log(err))
+                : null;
+        StatusHttpServer server = config.healthPort() == 0 ? null : bind(config, readiness)) {
+      if (readiness != null) {
+        readiness.start();
+      }
       if (server != null) {
         server.start();
       }
@@ -73,23 +78,10 @@ final class MisconfiguredAgent {
     }
   }
 
-  private static StatusHttpServer bind(AgentConfig config) throws IOException {
-    Map<String, Supplier<Answer>> paths = new HashMap<>();
-    paths.put("/livez", () -> new Answer(200, "standing by\n"));
-    if (config.ejects()) {
-      // The pod's own probe is gone, so this acts as a default one does.
-      List<ProgramWatch> watches = Agent.watches(config, Path.of("/proc"), null);
-      var passedNanos = new AtomicLong(System.nanoTime() - UNREADY_NANOS);
-      paths.put(
-          "/readyz",
-          () -> {
-            if (watches.stream().allMatch(one -> one.look().is(WatchResult.State.ALIVE))) {
-              passedNanos.set(System.nanoTime());
-            }
-            boolean isReady = System.nanoTime() - passedNanos.get() < UNREADY_NANOS;
-            return new Answer(isReady ? 200 : 503, "standing by\n");
-          });
-    }
+  private static StatusHttpServer bind(AgentConfig config, @Nullable ReadinessEndpoints readiness)
+      throws IOException {
+    Map<String, Handler> paths = new HashMap<>(readiness == null ? Map.of() : readiness.paths());
+    paths.put("/livez", Handler.of(() -> new Answer(200, "standing by\n")));
     return new StatusHttpServer(config.healthBind(), config.healthPort(), paths);
   }
 }

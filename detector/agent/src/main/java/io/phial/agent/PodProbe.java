@@ -5,8 +5,10 @@ import io.phial.protocol.ProtocolTimes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How a check calls the program. A check that comes from a probe of the pod calls it as the kubelet
@@ -14,14 +16,33 @@ import java.util.regex.Pattern;
  *
  * @param host a numeric address; empty for a check that the user has given, which calls loopback
  * @param headers lines such as {@code Host: shop}
- * @param delay the initial delay of the readiness probe that the agent replaces
  */
-record PodProbe(String host, boolean isTls, List<String> headers, Duration delay) {
-  static final PodProbe NONE = new PodProbe("", false, List.of(), Duration.ZERO);
+record PodProbe(String host, boolean isTls, List<String> headers) {
+  static final PodProbe NONE = new PodProbe("", false, List.of());
 
-  /** The chart's admission policy writes the probe like this, or "none". */
-  private static final Pattern FORM =
-      Pattern.compile("(?s)(HTTPS?|TCP) (\\S*) (\\d+) (\\d+) ?(\\S*)\\s*(.*)");
+  /**
+   * A probe of the pod.
+   *
+   * @param path null for a plain connection
+   */
+  record Call(int port, @Nullable String path, Duration timeout, PodProbe way) {
+    private static final Pattern FORM =
+        Pattern.compile("(?s)(HTTPS?|TCP) (\\S*) (\\d{1,5}) (\\d{1,10}) ?(\\S*)\\s*(.*)");
+
+    /** Reads a probe as the chart writes it, or returns null. */
+    static @Nullable Call parse(String text, Map<String, String> environment) {
+      Matcher probe = FORM.matcher(text);
+      if (!probe.matches()) {
+        return null;
+      }
+      String host = probe.group(2).isEmpty() ? environment.getOrDefault("POD_IP", "") : "127.0.0.1";
+      return new Call(
+          Integer.parseInt(probe.group(3)),
+          probe.group(1).equals("TCP") ? null : probe.group(5).replaceFirst("^/?", "/"),
+          Duration.ofSeconds(Long.parseLong(probe.group(4))),
+          new PodProbe(host, probe.group(1).equals("HTTPS"), probe.group(6).lines().toList()));
+    }
+  }
 
   /** A failed check can announce no longer wait. */
   private static final long START_SECONDS_MAX = BeatCodec.SILENCE_MILLIS_MAX / 1_000;
@@ -43,23 +64,19 @@ record PodProbe(String host, boolean isTls, List<String> headers, Duration delay
           Math.min(START_SECONDS_MAX, ProtocolTimes.START_MILLIS / 1_000 + Long.parseLong(start));
       texts.replace(AgentOption.START_LIMIT, "", seconds + "s");
     }
-    String initial = environment.getOrDefault("POD_READY_SECONDS", "");
-    Duration delay = Duration.ofSeconds(initial.matches("\\d{1,9}") ? Long.parseLong(initial) : 0);
     String text = environment.getOrDefault("POD_PROBE", "");
-    Matcher probe = FORM.matcher(text);
-    if (!probe.matches()) {
+    Call call = Call.parse(text, environment);
+    if (call == null) {
       if (!text.isEmpty()) {
         problems.add("the pod has no httpGet or tcpSocket probe to use; set phial.io/http");
       }
-      return new PodProbe("", false, List.of(), delay);
+      return NONE;
     }
-    String path = probe.group(5).replaceFirst("^/?", "/");
-    boolean isTcp = probe.group(1).equals("TCP");
-    texts.put(isTcp ? AgentOption.TCP : AgentOption.HTTP, probe.group(3) + (isTcp ? "" : path));
-    long seconds = Math.min(TIMEOUT_SECONDS_MAX, Long.parseLong(probe.group(4)));
+    texts.put(
+        call.path == null ? AgentOption.TCP : AgentOption.HTTP,
+        call.port + Objects.requireNonNullElse(call.path, ""));
+    long seconds = Math.min(TIMEOUT_SECONDS_MAX, call.timeout.toSeconds());
     texts.replace(AgentOption.TIMEOUT, "", seconds + "s");
-    String host = probe.group(2).isEmpty() ? environment.getOrDefault("POD_IP", "") : "127.0.0.1";
-    return new PodProbe(
-        host, probe.group(1).equals("HTTPS"), probe.group(6).lines().toList(), delay);
+    return call.way;
   }
 }

@@ -1,5 +1,7 @@
 package io.phial.agent;
 
+import java.util.List;
+
 /** Checks whether the program is alive, in bounded time. Used by one thread. */
 interface ProgramWatch {
 
@@ -13,5 +15,13 @@ interface ProgramWatch {
    */
   default WatchResult glance() {
     return WatchResult.silent("nothing new");
+  }
+
+  /** Runs all checks, and returns the worst result with the latest birth. */
+  static WatchResult lookAtAll(List<ProgramWatch> watches) {
+    return watches.stream()
+        .map(ProgramWatch::look)
+        .reduce(WatchResult::worse)
+        .orElseGet(() -> WatchResult.alive("nothing to check", 0));
   }
 }

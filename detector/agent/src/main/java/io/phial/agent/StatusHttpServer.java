@@ -16,7 +16,9 @@ import java.nio.channels.SocketChannel;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Answers HTTP requests for a few short texts, on one thread that waits for no caller. Any pod can
@@ -32,14 +34,24 @@ final class StatusHttpServer implements AutoCloseable {
   /** An HTTP response in ASCII. */
   record Answer(int status, String text) {}
 
-  private final Map<String, Supplier<Answer>> paths;
+  /** Answers one path. It must not block, but may answer later. */
+  interface Handler {
+    CompletableFuture<Answer> answer();
+
+    static Handler of(Supplier<Answer> atOnce) {
+      return () -> CompletableFuture.completedFuture(atOnce.get());
+    }
+  }
+
+  private static final Handler NOT_FOUND = Handler.of(() -> new Answer(404, "no such path\n"));
+
+  private final Map<String, Handler> paths;
   private final ServerSocketChannel server = ServerSocketChannel.open();
   private final Selector selector = Selector.open();
   private final Set<SocketChannel> oldestFirst = new LinkedHashSet<>();
 
   /** Binds the port. Requests are answered after {@link #start}. */
-  StatusHttpServer(String address, int port, Map<String, Supplier<Answer>> paths)
-      throws IOException {
+  StatusHttpServer(String address, int port, Map<String, Handler> paths) throws IOException {
     this.paths = Map.copyOf(paths);
     try {
       server.bind(new InetSocketAddress(InetAddress.getByName(address), port), 4 * CONNECTIONS_MAX);
@@ -72,7 +84,7 @@ final class StatusHttpServer implements AutoCloseable {
   private void onReady(SelectionKey key) {
     try {
       if (key.channel() instanceof SocketChannel caller) {
-        read(caller, (ByteBuffer) key.attachment());
+        read(caller, key);
       } else {
         accept();
       }
@@ -96,23 +108,35 @@ final class StatusHttpServer implements AutoCloseable {
     }
   }
 
-  private void read(SocketChannel caller, ByteBuffer request) throws IOException {
+  private void read(SocketChannel caller, SelectionKey key) throws IOException {
+    var request = (ByteBuffer) key.attachment();
     boolean isOver = caller.read(request) < 0 || !request.hasRemaining();
     String head = ISO_8859_1.decode(request.duplicate().flip()).toString();
     if (isOver || head.contains("\r\n\r\n")) {
+      key.interestOps(0);
       String[] words = head.split("[ ?]", 3);
-      Answer answer =
+      var _ =
           paths
-              .getOrDefault(
-                  words.length < 3 ? "" : words[1], () -> new Answer(404, "no such path\n"))
-              .get();
-      String response =
-          ("HTTP/1.1 " + answer.status + (answer.status == 200 ? " OK" : " Failed"))
-              + "\r\nContent-Type: text/plain; version=0.0.4; charset=utf-8\r\nConnection: close"
-              + ("\r\nContent-Length: " + answer.text.length() + "\r\n\r\n" + answer.text);
-      // It fits into the buffer of any socket.
-      caller.write(ISO_8859_1.encode(response));
-      drop(caller);
+              .getOrDefault(words.length < 3 ? "" : words[1], NOT_FOUND)
+              .answer()
+              .whenComplete((answer, failure) -> send(caller, answer));
+      oldestFirst.removeIf(one -> !one.isOpen());
+    }
+  }
+
+  /** Runs on the thread that has the answer, which is null if its handler has failed. */
+  private static void send(SocketChannel caller, @Nullable Answer answer) {
+    try (caller) {
+      if (answer != null) {
+        String response =
+            ("HTTP/1.1 " + answer.status + (answer.status == 200 ? " OK" : " Failed"))
+                + "\r\nContent-Type: text/plain; version=0.0.4; charset=utf-8\r\nConnection: close"
+                + ("\r\nContent-Length: " + answer.text.length() + "\r\n\r\n" + answer.text);
+        // It fits into the buffer of any socket.
+        caller.write(ISO_8859_1.encode(response));
+      }
+    } catch (IOException e) {
+      // The caller has given up.
     }
   }
 

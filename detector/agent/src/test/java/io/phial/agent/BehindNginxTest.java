@@ -70,7 +70,7 @@ class BehindNginxTest {
   }
 
   private static String look(int port, String path, int seconds, String... headers) {
-    var probe = new PodProbe("127.0.0.1", true, List.of(headers), Duration.ZERO);
+    var probe = new PodProbe("127.0.0.1", true, List.of(headers));
     return new PortWatch(port, path, Duration.ofSeconds(seconds), true, probe).look().detail();
   }
 }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -19,7 +18,6 @@ class EjectionLeaseTest implements EjectionLease.Nodes {
   private final EjectionLease ejection =
       new EjectionLease(
           4,
-          Duration.ofSeconds(60),
           this,
           loops::add,
           () -> nowNanos,
@@ -27,7 +25,7 @@ class EjectionLeaseTest implements EjectionLease.Nodes {
 
   @Test
   void shouldLeaveOnlyWithAGrantAndReturnWithTheFirstGoodCheck() {
-    check("xxx");
+    check(".xxx");
     assertThat(loops).isEmpty();
     check("xx");
     assertThat(loops).hasSize(1);
@@ -42,7 +40,7 @@ class EjectionLeaseTest implements EjectionLease.Nodes {
 
   @Test
   void shouldSayThatItIsEjectedOnlyWhileItsGrantLasts() {
-    check("xxxx");
+    check(".xxxx");
     ejection.ask();
     ejection.ask();
     nowNanos += 8 * SECOND;
@@ -63,7 +61,7 @@ class EjectionLeaseTest implements EjectionLease.Nodes {
 
   @Test
   void shouldServeOnceTheNodesRefuseOrTheGrantExpires() {
-    check("xxxx");
+    check(".xxxx");
     ejection.ask();
     grantMillis = -1;
     nowNanos += 7 * SECOND;
@@ -82,25 +80,24 @@ class EjectionLeaseTest implements EjectionLease.Nodes {
   }
 
   @Test
-  void shouldKeepTheInitialDelayOfTheProbeAfterEachStart() {
-    nowNanos += 59 * SECOND;
-    assertThat(ejection.isDelayed()).isTrue();
-    nowNanos += SECOND;
-    assertThat(ejection.isDelayed()).isFalse();
-    ejection.onEnd();
-    assertThat(ejection.isDelayed()).isTrue();
+  void shouldNotAskForAProgramThatIsStillStarting() {
+    var starting = new EjectionLease(4, this, loops::add, () -> nowNanos, new Log(System.err));
+    for (int i = 0; i < 60; i++) {
+      starting.onCheck(false);
+    }
+    assertThat(loops).isEmpty();
   }
 
   private void check(String results) {
-    results.chars().forEach(one -> ejection.onCheck(one == 'x' ? "failed" : ""));
+    results.chars().forEach(one -> ejection.onCheck(one != 'x'));
   }
 
   @Override
-  public long ask(String state, boolean isEjected) throws IOException {
+  public EjectionLease.Grant ask(String state, boolean isEjected) throws IOException {
     asked.add(isEjected ? state + " and ejected" : state);
     if (grantMillis < 0) {
       throw new IOException("no answer");
     }
-    return grantMillis;
+    return new EjectionLease.Grant(grantMillis, 0);
   }
 }

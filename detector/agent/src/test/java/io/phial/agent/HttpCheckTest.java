@@ -78,9 +78,7 @@ class HttpCheckTest {
 
   @Test
   void shouldKeepTheHostOfAProbeOnlyThroughRelativeRedirects() throws IOException {
-    var probe =
-        new PodProbe(
-            "127.0.0.1", false, List.of("host: shop", "Accept: ", "A: 1", "A: 2"), Duration.ZERO);
+    var probe = new PodProbe("127.0.0.1", false, List.of("host: shop", "Accept: ", "A: 1", "A: 2"));
     String moved = "HTTP/1.1 302 Moved~Location: ";
     try (ServerSocket server =
         serve("127.0.0.1", Then.HANGS, moved + "?b c~~", moved + "http://@/d#e~~", OK)) {

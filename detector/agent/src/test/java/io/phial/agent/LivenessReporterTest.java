@@ -369,7 +369,7 @@ class LivenessReporterTest {
   }
 
   @Test
-  void shouldLeaveAsSoonAsItsPodEndsButStayReadyWhileItDrains() {
+  void shouldLeaveAsSoonAsItsPodEndsAndSayNoMore() {
     bothAlive(5);
     drain();
     reporter.podEndsWhen(() -> true);
@@ -378,15 +378,8 @@ class LivenessReporterTest {
     port.next = WatchResult.silent("answers 503");
     reporter.look();
     bothAlive(5);
-    // The goodbye has restarted the initial delay.
-    var delayed =
-        new EjectionLease(
-            4, Duration.ofSeconds(5), (state, isEjected) -> 0, task -> {}, () -> 0, log);
-    var health = new HealthServer(reporter, delayed, () -> 0, 1);
-    assertThat(health.ready(delayed).status()).isEqualTo(200);
     port.next = WatchResult.gone("exited");
     reporter.look();
-    assertThat(reporter.hasStarted()).isFalse();
     reporter.stop();
     assertThat(drain()).isEmpty();
   }

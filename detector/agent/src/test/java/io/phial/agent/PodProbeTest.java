@@ -90,7 +90,11 @@ class PodProbeTest {
     List<Socket> silent = new ArrayList<>();
     try (var port =
         new StatusHttpServer(
-            "127.0.0.1", 0, Map.of("/readyz", () -> new StatusHttpServer.Answer(200, "ok")))) {
+            "127.0.0.1",
+            0,
+            Map.of(
+                "/readyz",
+                StatusHttpServer.Handler.of(() -> new StatusHttpServer.Answer(200, "ok"))))) {
       port.start();
       for (int i = 0; i < 600; i++) {
         silent.add(new Socket(InetAddress.getLoopbackAddress(), port.port()));
