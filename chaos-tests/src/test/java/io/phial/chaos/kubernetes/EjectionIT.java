@@ -6,21 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.phial.chaos.kubernetes.Traffic.Request;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -62,59 +55,11 @@ class EjectionIT {
   private static final String PROBE =
       "ports: [{name: http, containerPort: 8080}], readinessProbe: {httpGet: {path: /cgi-bin/health, port: http}},";
 
-  /** A request on a new connection. Its answer is empty if none came within a second. */
-  private record Request(long atMillis, String answer) {
-    boolean hasFailed() {
-      return !answer.startsWith("HTTP/1.1 200");
-    }
-  }
-
-  /** Sends twenty requests a second to a Service. */
-  private final class Traffic implements AutoCloseable {
-    final Queue<Request> requests = new ConcurrentLinkedQueue<>();
-    final ScheduledExecutorService threads = Executors.newScheduledThreadPool(32);
-
-    Traffic(String service) throws Exception {
-      int port = cluster.get("-n shop service/" + service).at("/spec/ports/0/nodePort").asInt();
-      var address = new InetSocketAddress(cluster.address(cluster.machines().get(0)), port);
-      var _ =
-          threads.scheduleAtFixedRate(
-              () -> threads.execute(() -> send(address)), 0, 50, TimeUnit.MILLISECONDS);
-    }
-
-    private void send(InetSocketAddress address) {
-      long atMillis = System.currentTimeMillis();
-      try (Socket socket = new Socket()) {
-        // The machine's connection tracking would send a reused port to the same pod again.
-        socket.setReuseAddress(true);
-        socket.bind(new InetSocketAddress(10_000 + ports.incrementAndGet() % 20_000));
-        socket.connect(address, 1_000);
-        socket.setSoTimeout(1_000);
-        socket.getOutputStream().write("GET /cgi-bin/work HTTP/1.0\r\n\r\n".getBytes(US_ASCII));
-        requests.add(
-            new Request(atMillis, new String(socket.getInputStream().readAllBytes(), US_ASCII)));
-      } catch (IOException e) {
-        requests.add(new Request(atMillis, ""));
-      }
-    }
-
-    List<Request> since(long millis, Predicate<Request> isWanted) {
-      return requests.stream().filter(it -> it.atMillis >= millis).filter(isWanted).toList();
-    }
-
-    @Override
-    public void close() {
-      threads.shutdownNow();
-    }
-  }
-
-  private final AtomicInteger ports = new AtomicInteger();
   private TestCluster cluster;
 
   @BeforeAll
   void install(@TempDir Path dir) throws Exception {
     cluster = new TestCluster(dir);
-    cluster.assumeInjection();
     cluster.startChat();
     cluster.install(VALUES);
     deploy("web", "phial.io/eject: 'true', phial.io/agent-port: '7171'");
@@ -130,7 +75,7 @@ class EjectionIT {
   @BeforeEach
   void awaitHealth() throws Exception {
     for (String service : List.of("web", "plain", "hangs")) {
-      await("three pods of " + service, () -> ready(service).size() == 3);
+      await("three pods of " + service, () -> cluster.ready(service).size() == 3);
     }
     await(
         "six healthy sidecars",
@@ -149,7 +94,8 @@ class EjectionIT {
   void heal() throws Exception {
     for (JsonNode pod : cluster.get("-n shop pods -l app!=chat").path("items")) {
       if (!pod.path("metadata").has("deletionTimestamp")) {
-        exec(pod.at("/metadata/name").asText(), "rm -f /tmp/bad /tmp/flaky; killall -CONT httpd");
+        cluster.exec(
+            pod.at("/metadata/name").asText(), "rm -f /tmp/bad /tmp/flaky; killall -CONT httpd");
       }
     }
   }
@@ -157,17 +103,19 @@ class EjectionIT {
   @Test
   @Order(1)
   void shouldGivePeersAnAddressAndRefuseAnotherNamespace() throws Exception {
-    String pod = ready("web").get(0);
+    String pod = cluster.ready("web").get(0);
     String get = "wget -qO- 'http://127.0.0.1:7171/v1/";
-    JsonNode peer = new ObjectMapper().readTree(exec(pod, get + "pick'")).at("/peers/0");
+    JsonNode peer = new ObjectMapper().readTree(cluster.exec(pod, get + "pick'")).at("/peers/0");
     String url = "http://" + peer.path("address").asText() + ":" + peer.path("port").asInt();
-    assertThat(peer.path("id").asText()).endsWith(exec(pod, "wget -qO- " + url + "/cgi-bin/work"));
-    JsonNode others = new ObjectMapper().readTree(exec(pod, get + "peers?group=shop/hangs'"));
+    assertThat(peer.path("id").asText())
+        .endsWith(cluster.exec(pod, "wget -qO- " + url + "/cgi-bin/work"));
+    JsonNode others =
+        new ObjectMapper().readTree(cluster.exec(pod, get + "peers?group=shop/hangs'"));
     assertThat(others.findValuesAsText("address"))
         .containsExactlyInAnyOrderElementsOf(
             cluster.get("-n shop pods -l app=hangs").findValuesAsText("podIP"));
     for (String path : List.of("peers", "pick", "watch")) {
-      assertThat(exec(pod, get + path + "?group=bank/web' 2>&1 || true")).contains("403");
+      assertThat(cluster.exec(pod, get + path + "?group=bank/web' 2>&1 || true")).contains("403");
     }
   }
 
@@ -187,23 +135,23 @@ class EjectionIT {
 
   @Test
   @Order(4)
-  void shouldKeepTwoPodsWhenAllFailTogether() throws Exception {
+  void shouldKeepAllPodsWhenAllFailTogether() throws Exception {
     for (String service : SERVICES) {
-      for (String pod : ready(service)) {
-        exec(pod, "touch /tmp/bad");
+      for (String pod : cluster.ready(service)) {
+        cluster.exec(pod, "touch /tmp/bad");
       }
     }
     await(
         "the kubelets to empty the other Service",
         () -> {
-          assertThat(ready("web")).hasSizeGreaterThanOrEqualTo(2);
-          return ready("plain").isEmpty() && ready("web").size() == 2;
+          assertThat(cluster.ready("web")).hasSizeGreaterThanOrEqualTo(2);
+          return cluster.ready("plain").isEmpty() && cluster.ready("web").size() == 3;
         });
     await(
         "an alert that says so",
         () -> {
-          assertThat(ready("web")).hasSize(2);
-          return cluster.api("/v1/alerts").toString().contains("stays in its Service");
+          assertThat(cluster.ready("web")).hasSize(3);
+          return cluster.api("/v1/alerts").toString().matches(".*shop/web.*answers 500.*");
         });
   }
 
@@ -220,12 +168,14 @@ class EjectionIT {
             PROBE + hook);
     cluster.apply(
         Manifests.workload("Deployment", "slow", "", "", pod) + Manifests.service("slow"));
-    await("its pod", () -> ready("slow").size() == 1);
-    String old = ready("slow").get(0);
+    await("its pod", () -> cluster.ready("slow").size() == 1);
+    String old = cluster.ready("slow").get(0);
     cluster.kubectl("-n shop delete pod --wait=false", old);
-    await("its successor", () -> !ready("slow").isEmpty() && !ready("slow").contains(old));
+    await(
+        "its successor",
+        () -> !cluster.ready("slow").isEmpty() && !cluster.ready("slow").contains(old));
     await("the goodbye", () -> cluster.verdict("shop/slow/" + old).equals("LEFT"));
-    exec(ready("slow").get(0), "killall -STOP httpd");
+    cluster.exec(cluster.ready("slow").get(0), "killall -STOP httpd");
     await(
         "the page",
         () ->
@@ -233,7 +183,7 @@ class EjectionIT {
                 .chat()
                 .lines()
                 .anyMatch(line -> line.contains("shop/slow") && line.contains("critical")));
-    assertThat(ready("slow")).hasSize(1);
+    assertThat(cluster.ready("slow")).hasSize(1);
     assertThat(cluster.get("-n shop pod/" + old).at("/status/conditions").toString())
         .doesNotContain("False");
     cluster.kubectl("-n shop delete deployment/slow");
@@ -244,10 +194,10 @@ class EjectionIT {
   @Order(5)
   void shouldPageOnceAllPodsHaveHung() throws Exception {
     for (int run = 0; run < RUNS; run++) {
-      List<String> pods = ready("hangs");
+      List<String> pods = cluster.ready("hangs");
       long startMillis = System.currentTimeMillis();
       for (String pod : pods) {
-        exec(pod, "killall -STOP httpd");
+        cluster.exec(pod, "killall -STOP httpd");
       }
       if (!ALERTMANAGER.isEmpty()) {
         await("Alertmanager", () -> alertmanager().contains("shop/hangs"));
@@ -273,32 +223,26 @@ class EjectionIT {
 
   @Test
   @Order(6)
-  void shouldKeepAllPodsAndStartNewOnesWithoutNodes() throws Exception {
-    List<String> pods = ready("web");
-    exec(pods.get(0), "touch /tmp/bad");
-    await("the ejection", () -> ready("web").size() == 2);
+  void shouldStartPodsWithoutNodesAndEjectThemOnceTheNodesAreBack() throws Exception {
     cluster.kubectl("-n phial scale statefulset/phial --replicas 0");
     await(
         "the nodes to stop",
-        () -> {
-          assertThat(ready("web")).contains(pods.get(1), pods.get(2));
-          return cluster
-              .get("-n phial pods -l app.kubernetes.io/component=node")
-              .path("items")
-              .isEmpty();
-        });
-    await("the end of the grant", () -> ready("web").size() == 3);
-    exec(pods.get(1), "touch /tmp/bad");
-    cluster.kubectl("-n shop scale deployment/web --replicas 5");
-    long endMillis = System.currentTimeMillis() + 20_000;
-    await(
-        "two new pods",
-        () -> {
-          assertThat(ready("web")).containsAll(pods);
-          return ready("web").size() == 5 && System.currentTimeMillis() > endMillis;
-        });
+        () ->
+            cluster
+                .get("-n phial pods -l app.kubernetes.io/component=node")
+                .at("/items")
+                .isEmpty());
+    List<String> old = cluster.ready("web");
+    cluster.kubectl("-n shop scale deployment/web --replicas 4");
+    await("a new pod", () -> cluster.ready("web").size() == 4);
+    String pod =
+        cluster.ready("web").stream().filter(it -> !old.contains(it)).findAny().orElseThrow();
+    cluster.exec(pod, "touch /tmp/bad");
+    await("its own probe to fail", () -> !cluster.ready("web").contains(pod));
     cluster.kubectl("-n phial scale statefulset/phial --replicas 3");
-    await("both ejections, once the nodes are back", () -> ready("web").size() == 3);
+    await(
+        "its ejection",
+        () -> cluster.kubectl("-n shop logs -c phial-agent", pod).contains("state=ejected"));
   }
 
   private static String alertmanager() throws IOException {
@@ -321,18 +265,18 @@ class EjectionIT {
 
   /** Keeps one pod of each Service sick for a time, and lets it recover. */
   private void sicken(String title, String script, int seconds) throws Exception {
-    try (Traffic web = new Traffic("web");
-        Traffic plain = new Traffic("plain")) {
-      String pod = ready("web").get(0);
-      String other = ready("plain").get(0);
+    try (Traffic web = traffic("web");
+        Traffic plain = traffic("plain")) {
+      String pod = cluster.ready("web").get(0);
+      String other = cluster.ready("plain").get(0);
       long webMillis = System.currentTimeMillis();
-      exec(pod, script);
+      cluster.exec(pod, script);
       long plainMillis = System.currentTimeMillis();
-      exec(other, script);
+      cluster.exec(other, script);
       // The same time for both makes their failed requests comparable.
       cluster.on(cluster.machines().get(0), "sleep " + seconds);
-      await("the ejection", () -> !ready("web").contains(pod));
-      assertThat(ready("web")).hasSize(2);
+      await("the ejection", () -> !cluster.ready("web").contains(pod));
+      assertThat(cluster.ready("web")).hasSize(2);
       print(title + ", with ejection", web, pod, webMillis);
       // On busy cores, healthy pods miss a timeout too. This tells whether the sick one came back.
       String since = "jsonpath={.status.conditions[?(@.type=='Ready')].lastTransitionTime}";
@@ -342,7 +286,8 @@ class EjectionIT {
       print(title + ", default probe", plain, other, plainMillis);
       heal();
       long healedMillis = System.currentTimeMillis();
-      await("its return", () -> !web.since(healedMillis, it -> it.answer.contains(pod)).isEmpty());
+      await(
+          "its return", () -> !web.since(healedMillis, it -> it.answer().contains(pod)).isEmpty());
       System.out.printf(
           Locale.ROOT,
           "%s: back after %.1f s%n",
@@ -356,7 +301,7 @@ class EjectionIT {
 
   private static void print(String title, Traffic traffic, String pod, long startMillis) {
     long lastMillis =
-        traffic.since(startMillis, it -> it.hasFailed() || it.answer.contains(pod)).stream()
+        traffic.since(startMillis, it -> it.hasFailed() || it.answer().contains(pod)).stream()
             .mapToLong(Request::atMillis)
             .reduce(startMillis, Math::max);
     System.out.printf(
@@ -374,19 +319,7 @@ class EjectionIT {
         Manifests.workload("Deployment", name, "replicas: 3,", "", pod) + Manifests.service(name));
   }
 
-  /** Returns the pods that are in a Service. */
-  private List<String> ready(String service) throws Exception {
-    return cluster
-        .get("-n shop endpointslices -l kubernetes.io/service-name=" + service)
-        .findValues("endpoints")
-        .stream()
-        .flatMap(JsonNode::valueStream)
-        .filter(endpoint -> endpoint.at("/conditions/ready").asBoolean())
-        .map(endpoint -> endpoint.at("/targetRef/name").asText())
-        .toList();
-  }
-
-  private String exec(String pod, String script) throws Exception {
-    return cluster.kubectl("-n shop exec " + pod + " -c app -- sh -c", script);
+  private Traffic traffic(String service) throws Exception {
+    return new Traffic(cluster, service, "/cgi-bin/work", Duration.ofMillis(50));
   }
 }

@@ -201,6 +201,31 @@ final class TestCluster {
         HttpResponse.BodyHandlers.ofString());
   }
 
+  /** Returns the pods that are in a Service. */
+  List<String> ready(String service) throws Exception {
+    return get("-n shop endpointslices -l kubernetes.io/service-name=" + service)
+        .findValues("endpoints")
+        .stream()
+        .flatMap(JsonNode::valueStream)
+        .filter(endpoint -> endpoint.at("/conditions/ready").asBoolean())
+        .map(endpoint -> endpoint.at("/targetRef/name").asText())
+        .toList();
+  }
+
+  /** Returns the pods of a workload in shop, ready or not. */
+  List<String> pods(String app) throws Exception {
+    return get("-n shop pods -l app=" + app)
+        .path("items")
+        .valueStream()
+        .map(pod -> pod.at("/metadata/name").asText())
+        .toList();
+  }
+
+  /** Runs a script in the program's container of a pod in shop. */
+  String exec(String pod, String script) throws Exception {
+    return kubectl("-n shop exec " + pod + " -c app -- sh -c", script);
+  }
+
   /** Returns a client's verdict, or an empty text if Phial does not list it. */
   String verdict(String id) throws Exception {
     return api("/v1/clients/" + id).path("verdict").asText();
