@@ -1,5 +1,6 @@
 package io.phial.node;
 
+import io.phial.node.kubernetes.EjectionRecorder;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.alert.HealthSurvey;
 import io.phial.core.alert.NodeProblem;
@@ -258,7 +259,8 @@ final class NodeWiring {
         new ExpectationCounts(
             expectations, settings::hash, certificates, shards, queries, bus, meters);
     machines = new DarkMachineService(vertx, config, bus, queries, status(), gossip, routing);
-    ejections = new EjectionService(config.node().id(), bus, queries, gossip, expectations);
+    var shown = new EjectionRecorder(config.node().id(), bus, replicatedStore, meters);
+    ejections = new EjectionService(config.node().id(), bus, queries, gossip, expectations, shown);
     var survey =
         new HealthSurveyCollector(
             vertx,

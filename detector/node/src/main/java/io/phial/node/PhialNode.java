@@ -157,7 +157,7 @@ public final class PhialNode implements NodeHandle {
     api.alerts(wiring.alerts()::list);
     api.mutes(wiring.mutes(), wiring.sets());
     api.sets(wiring.setsApi());
-    api.ejections(wiring.ejections()::ask);
+    api.ejections(wiring.ejections()::ask, wiring.ejections()::statusOf);
     api.purge(wiring.purge());
     if (authenticator instanceof AccessControl access) {
       api.signIn(new SignIn(vertx, config, access, replication.replicatedStore));

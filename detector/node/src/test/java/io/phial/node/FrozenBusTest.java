@@ -1,5 +1,6 @@
 package io.phial.node;
 
+import java.util.TreeMap;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -28,7 +29,11 @@ import org.junit.jupiter.api.Test;
 /** The questions and answers between nodes. To rename a record's component changes its JSON. */
 class FrozenBusTest {
   private static final Frozen FROZEN = Frozen.read("bus-0.3.0.txt");
-  private static final Map<String, String> JSON = Frozen.read("json-0.3.0.txt").examples();
+  private static final Map<String, String> JSON = new TreeMap<>(Frozen.read("json-0.3.0.txt").examples());
+
+  static {
+    JSON.putAll(Frozen.read("json-0.4.0.txt").examples());
+  }
 
   @Test
   void shouldKeepEveryFieldAndSkipUnknownOnes() throws Exception {
@@ -90,6 +95,8 @@ class FrozenBusTest {
       }
     }
     types.remove("Boolean");
+    String added = Frozen.read("bus-0.4.0.txt").examples().getOrDefault("operations", "");
+    find("([a-z-]+)", added).forEach(name -> assertThat(operations.remove(name)).as(name).isTrue());
     FROZEN.check("operations", operations);
     assertThat(JSON.keySet()).map(name -> name.replaceAll(".*[.$]", "")).hasSameElementsAs(types);
   }

@@ -37,7 +37,7 @@ public final class EjectionLimiter {
   private static final long COUNT_LAG_NANOS = 5 * Nanos.SECOND;
 
   static final int PER_TENANT_MAX = 2_000;
-  private static final int PODS_MAX = 20_000;
+  static final int PODS_MAX = 20_000;
 
   /** What a pod says of itself. Earlier states are ejected first. */
   public enum State {

@@ -1,5 +1,6 @@
 package io.phial.node.api;
 
+import io.phial.core.kubernetes.EjectionTable;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.phial.Endpoint;
 import io.phial.Transport;
@@ -61,6 +62,7 @@ import org.jspecify.annotations.Nullable;
  *     since}
  * @param nextRunAt the Unix time of a job's next run; null without a schedule
  * @param former true if only the history still knows it; otherwise null
+ * @param ejection the decision about a sick pod, or null; the node that answers adds it last
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record ClientJson(
@@ -98,7 +100,8 @@ public record ClientJson(
     @Nullable Long since,
     @Nullable String evidence,
     @Nullable Long nextRunAt,
-    @Nullable Boolean former) {
+    @Nullable Boolean former,
+    EjectionTable.@Nullable Status ejection) {
   /** A full page of longer logs would not fit into a message between nodes. */
   private static final int LISTED_LOG_CHARS_MAX = 256;
 
@@ -170,6 +173,7 @@ public record ClientJson(
         last.map(LastVerdict::atEpochMillis).orElse(null),
         last.map(verdict -> verdict.evidence().name()).orElse(null),
         nextRunMillis(client, System.currentTimeMillis()),
+        null,
         null);
   }
 
@@ -213,7 +217,8 @@ public record ClientJson(
         last.atMillis(),
         details.getString("evidence"),
         null,
-        true);
+        true,
+        null);
   }
 
   /** At an interval, a run that is overdue stays the next one. */
@@ -240,6 +245,18 @@ public record ClientJson(
       @Nullable List<String> newDuplicateAddresses,
       @Nullable Boolean isPartial,
       @Nullable List<VerdictJson> verdicts) {
+    return with(newProtocol, newProfile, newPayload, newPayloadAgeMs, newDuplicateAddresses, isPartial, verdicts, ejection);
+  }
+
+  private ClientJson with(
+      @Nullable String newProtocol,
+      @Nullable String newProfile,
+      @Nullable String newPayload,
+      @Nullable Long newPayloadAgeMs,
+      @Nullable List<String> newDuplicateAddresses,
+      @Nullable Boolean isPartial,
+      @Nullable List<VerdictJson> verdicts,
+      EjectionTable.@Nullable Status newEjection) {
     return new ClientJson(
         id,
         kind,
@@ -275,12 +292,19 @@ public record ClientJson(
         since,
         evidence,
         nextRunAt,
-        former);
+        former,
+        newEjection);
   }
 
   /** Returns a copy with these last verdicts. */
   ClientJson withHistory(List<VerdictJson> verdicts) {
     return with(protocol, profile, payload, payloadAgeMs, duplicateAddresses, partial, verdicts);
+  }
+
+  ClientJson withEjection(EjectionTable.@Nullable Status status) {
+    return status == null
+        ? this
+        : with(protocol, profile, payload, payloadAgeMs, duplicateAddresses, partial, history, status);
   }
 
   /** Returns a copy without the details that lists omit. */
@@ -322,6 +346,7 @@ public record ClientJson(
         since,
         evidence,
         nextRunAt,
-        former);
+        former,
+        ejection);
   }
 }

@@ -31,8 +31,11 @@ import java.util.function.Supplier;
 
 /** Answers questions about the past from this node's database. Thread-safe; no method blocks. */
 public final class HistoryApi {
+  /** The kind of the entries about ejections. */
+  public static final String EJECTION = "ejection";
+
   private static final List<String> KINDS_OF_CLIENTS =
-      List.of("client", "run", HistoryReader.CHECKS, "alert", NotificationRows.KIND, "change");
+      List.of("client", "run", HistoryReader.CHECKS, EJECTION, "alert", NotificationRows.KIND, "change");
 
   /** Any read right shows these, as it shows the events about nodes. */
   private static final List<String> KINDS_OF_NODES = List.of("node", UptimeRecorder.KIND);

@@ -1,5 +1,7 @@
 package io.phial.node.api;
 
+import io.phial.core.kubernetes.EjectionTable;
+import java.util.function.UnaryOperator;
 import io.phial.Verdict;
 import io.phial.core.kubernetes.EjectionLimiter;
 import io.phial.node.admin.Mutes;
@@ -75,6 +77,7 @@ public final class HttpApi {
   private Function<Rights, Future<ExpectationsResponse>> expected =
       rights -> Future.succeededFuture(new ExpectationsResponse(false, List.of()));
   private Function<ClientJson, Future<ClientJson>> withPast = Future::succeededFuture;
+  private UnaryOperator<ClientJson> withEjection = UnaryOperator.identity();
   private @Nullable FormerClients former;
   private @Nullable SignIn signIn;
   private final List<WebUiHandler> pages;
@@ -207,7 +210,9 @@ public final class HttpApi {
   }
 
   /** Lets unhealthy pods ask to leave their Services too. Call before starting. */
-  public void ejections(EjectionDecider decider) {
+  public void ejections(
+      EjectionDecider decider, Function<String, EjectionTable.@Nullable Status> statuses) {
+    withEjection = client -> client.withEjection(statuses.apply(client.id()));
     var queue = new FairQueue("requests for ejection", 16, 512);
     routes.add(
         "askEjection",
@@ -398,8 +403,8 @@ public final class HttpApi {
     return vertx.executeBlocking(() -> encoded(answer), false);
   }
 
-  private static Buffer encoded(ClientsResponse answer) {
-    List<ClientJson> rows = answer.clients().stream().map(ClientJson::inList).toList();
+  private Buffer encoded(ClientsResponse answer) {
+    List<ClientJson> rows = answer.clients().stream().map(ClientJson::inList).map(withEjection).toList();
     return Buffer.buffer(Json.encode(new ClientsResponse(answer.total(), answer.partial(), rows)));
   }
 
@@ -418,7 +423,7 @@ public final class HttpApi {
             .compose(found ->
                 found.isEmpty()
                     ? Future.succeededFuture(found)
-                    : withPast.apply(found.get()).map(Optional::of)));
+                    : withPast.apply(found.get()).map(withEjection).map(Optional::of)));
   }
 
   private void summary(HttpServerRequest request, Rights rights) {

@@ -46,6 +46,7 @@ public final class WebUiHandler {
           "group.js",
           "sign-in.js",
           "connection.js",
+          "ejections.js",
           "event-log.js",
           "dom.js",
           "format.js",

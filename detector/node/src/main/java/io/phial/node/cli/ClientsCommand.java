@@ -112,6 +112,7 @@ final class ClientsCommand extends QueryCommand {
         new TextTable(
                 "ID",
                 "VERDICT",
+                "EJECTION",
                 "PHI",
                 "VIA",
                 "INTERVAL",
@@ -122,12 +123,13 @@ final class ClientsCommand extends QueryCommand {
                 "ZONE",
                 "REASON")
             .optional("BEATS", "VIA", "INTERVAL", "PHI", "HOME", "ZONE", "SILENCE", "MACHINE")
-            .omitIfEmpty("MACHINE", "ZONE");
+            .omitIfEmpty("EJECTION", "MACHINE", "ZONE");
     for (JsonFields client : answer.objects("clients")) {
       boolean isFormer = client.is("former");
       table.row(
           client.text("id"),
           client.text("verdict"),
+          client.object("ejection").text("state"),
           client.text("verdict").equals("LEFT") || protocol(client).equals("probe")
               ? ""
               : client.phi(),
@@ -164,6 +166,8 @@ final class ClientsCommand extends QueryCommand {
       }
       if (name.endsWith("Ms")) {
         table.row(name.substring(0, name.length() - 2), client.duration(name));
+      } else if (name.equals("ejection")) {
+        table.row(name, client.object(name).text("state") + ": " + client.object(name).text("reason"));
       } else if (!name.equals("history")) {
         table.row(name, client.text(name));
       }

@@ -1,5 +1,6 @@
 package io.phial.node.cli;
 
+import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -33,6 +34,9 @@ final class Explanation {
   }
 
   private static void addClient(Map<String, String> paragraphs, JsonFields client) {
+    if (client.has("ejection")) {
+      paragraphs.put("ejection", ejection(client.object("ejection")));
+    }
     paragraphs.put("next", nextForClient(client));
     if (client.has("deadlineMs")) {
       paragraphs.put("deadline", deadline(client));
@@ -77,6 +81,18 @@ final class Explanation {
           "two senders use this id, so one can hide the other's failure: "
               + client.text("duplicateAddresses"));
     }
+  }
+
+  private static String ejection(JsonFields status) {
+    String what =
+        switch (status.text("state")) {
+          case "ejected" -> "Phial has held its pod out of its Service";
+          case "kept" -> "Phial has kept its pod in its Service";
+          default -> "Phial has left its pod to its own readiness probe";
+        };
+    return "%s since %s, because %s."
+        .formatted(
+            what, status.time("since").truncatedTo(ChronoUnit.SECONDS), status.text("reason"));
   }
 
   private static void addProbe(Map<String, String> paragraphs, JsonFields client) {

@@ -50,7 +50,7 @@ final class HistoryCommand extends QueryCommand {
       paramLabel = "KIND",
       split = ",",
       description =
-          "Only these entries: client, checks, run, alert, notice, change, node or phial.")
+          "Only these entries: client, checks, ejection, run, alert, notice, change, node or phial.")
   private List<String> kinds = new ArrayList<>();
 
   @Option(

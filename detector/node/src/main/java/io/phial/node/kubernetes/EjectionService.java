@@ -1,5 +1,8 @@
 package io.phial.node.kubernetes;
 
+import org.jspecify.annotations.Nullable;
+import io.phial.core.kubernetes.EjectionTable;
+import java.util.Optional;
 import io.phial.Verdict;
 import io.phial.common.Nanos;
 import io.phial.core.health.Health;
@@ -44,6 +47,7 @@ public final class EjectionService {
   private final ClusterQueries queries;
   private final MembershipSource members;
   private final Expectations expectations;
+  private final EjectionRecorder recorder;
   private final EjectionLimiter ejections = new EjectionLimiter();
   private final Map<String, Future<ClientsResponse>> lists = new HashMap<>();
   private long sweptNanos = System.nanoTime();
@@ -54,7 +58,9 @@ public final class EjectionService {
       NodeBus bus,
       ClusterQueries queries,
       MembershipSource members,
-      Expectations expectations) {
+      Expectations expectations,
+      EjectionRecorder recorder) {
+    this.recorder = recorder;
     this.selfId = selfId;
     this.bus = bus;
     this.queries = queries;
@@ -64,6 +70,7 @@ public final class EjectionService {
 
   /** Answers other nodes. Call before the view store starts. */
   public void serve() {
+    recorder.start(this::isDeciding);
     bus.serve(
         OPERATION,
         body ->
@@ -82,12 +89,21 @@ public final class EjectionService {
             .map(body -> Json.decode(body.getBytes(), Decision.class));
   }
 
+  /** Returns the latest decision about a pod, or null if it is not sick. */
+  public EjectionTable.@Nullable Status statusOf(String id) {
+    return recorder.statusOf(id);
+  }
+
+  private boolean isDeciding() {
+    return members.all().majority() && decidingNode().equals(selfId);
+  }
+
   private String decidingNode() {
     return queries.peers().stream().reduce(selfId, (a, b) -> a.compareTo(b) < 0 ? a : b);
   }
 
   private Future<Decision> decide(Request request) {
-    if (!members.all().majority() || !decidingNode().equals(selfId)) {
+    if (!isDeciding()) {
       return Future.failedFuture("node " + selfId + " does not decide on ejections");
     }
     return list(EjectionLimiter.groupOf(request.id())).compose(list -> decide(request, list));
@@ -123,8 +139,9 @@ public final class EjectionService {
     var group =
         new EjectionLimiter.Group(
             alive, list.partial(), management == null ? -1 : management.ready());
-    return ejections
-        .ask(request, group, System.nanoTime())
+    Optional<Decision> decision = ejections.ask(request, group, System.nanoTime());
+    decision.ifPresent(it -> recorder.onDecision(request, it));
+    return decision
         .map(Future::succeededFuture)
         .orElseGet(() -> Future.failedFuture("some pods of " + prefix + " may be missing"));
   }

@@ -1004,8 +1004,8 @@ paths:
           description: Only entries of these kinds. Repeat the parameter for each.
           schema:
             type: array
-            maxItems: 7
-            items: {type: string, enum: [client, run, checks, alert, notice, change, node, phial]}
+            maxItems: 9
+            items: {type: string, enum: [client, run, checks, ejection, alert, notice, change, node, phial]}
         - name: state
           in: query
           description: Only entries in this state, such as `failed` for runs.

@@ -138,6 +138,17 @@ Client:
     since: {$ref: '#/Time', description: 'When it got its verdict. A large cluster may not keep that for a healthy client.'}
     evidence: {type: string, description: 'What that verdict rests on, such as SILENCE or REPORTED. Absent if `since` is.'}
     nextRunAt: {$ref: '#/Time', description: 'When a job with a schedule runs next. At an interval, that may be overdue.'}
+    ejection:
+      type: object
+      description: Present while the sidecar of a sick pod asks whether it may leave its Service.
+      required: [state, since, reason]
+      properties:
+        state:
+          type: string
+          description: >-
+            `ejected`, `kept` in its Service although its own probe fails, or `refused`, so that its own probe decides.
+        since: {$ref: '#/Time', description: When it got that state.}
+        reason: {type: string, description: Why.}
     former:
       type: boolean
       description: >-
@@ -219,15 +230,16 @@ HistoryEntry:
     at: {$ref: '#/Time', description: 'When it happened. With `since`, when it ended.'}
     kind:
       type: string
-      enum: [client, run, checks, alert, notice, change, node, phial]
+      enum: [client, run, checks, ejection, alert, notice, change, node, phial]
       description: >-
-        A verdict about a client, a job's run, many failed checks, an alert, who was told of it or muted it, an operator's change, a verdict about a
+        A verdict about a client, a job's run, many failed checks, a decision about an ejection, an alert, who was told of it or muted it, an operator's change, a verdict about a
         node, or what a node says about itself.
     subject: {type: string, description: The id or prefix that it is about. Empty for the whole cluster.}
     state:
       type: string
       description: >-
-        The new verdict. For a run `succeeded` or `failed`, for an alert `open` or `closed`, for a notice `told` or `muted`, and
+        The new verdict. For a run `succeeded` or `failed`, for an alert `open` or `closed`, for a notice `told` or `muted`,
+        for an ejection `ejected`, `kept`, `refused` or `ended`, and
         for `phial` one of `started`, `stopped`, `crashed`, `blind` and `lost`. Empty for a change.
     node: {type: string, description: The node that wrote it.}
     reason: {type: string, description: The explanation at that time.}

@@ -2,6 +2,7 @@ import { AlertCard } from "./alerts.js";
 import { Poller } from "./api.js";
 import { stateOf } from "./clients.js";
 import { element, h } from "./dom.js";
+import { ejectionBanner, ejectionsCard } from "./ejections.js";
 import { describe, editLink, isOwn } from "./expectation.js";
 import { duration, moment, number, percent, phi, plainReason, withQuery } from "./format.js";
 import { incidentsCard } from "./incidents.js";
@@ -98,10 +99,12 @@ export class ClientDetail {
       ),
       notes(expected ?? {}),
       warning(this.#error),
+      client && ejectionBanner(client),
       this.alerts.render(client?.failing && !client.former && !expected),
       ...(client?.kind === "job" ? runCards(page, id, version) : []),
       availabilityCard(page.past, { subject: id }, version),
       incidentsCard(page, { of: { subject: id }, rows: 10 }),
+      client?.kind === "service" && ejectionsCard(page.past, client),
     ];
     if (!client) return [...head, this.slot];
     if (client.former) return [...head, h("p.footnote", FORMER_EXPLAINED), historyCard(client)];

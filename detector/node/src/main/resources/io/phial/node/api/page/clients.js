@@ -1,5 +1,6 @@
 import { Poller } from "./api.js";
 import { h } from "./dom.js";
+import { ejectionNote } from "./ejections.js";
 import { count, duration, moment, plainReason, withQuery, word } from "./format.js";
 import { clientTotal } from "./health.js";
 import { smallBar } from "./past.js";
@@ -165,7 +166,7 @@ function row(client, { past, connection }) {
     "data-client-id": id,
     cells: [
       clientLink(id),
-      stateOf(client),
+      h("span", stateOf(client), ejectionNote(client)),
       since && h("span.time.since", moment(since)),
       h("span.reason", why(client), nextRunAt && h("span.next", `${next} ${moment(nextRunAt)}`)),
       smallBar(past.availability({ subject: id }, client.verdict)),
