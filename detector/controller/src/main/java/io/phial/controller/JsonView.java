@@ -18,10 +18,6 @@ record JsonView(JsonNode node) {
     return new JsonView(MAPPER.readTree(text));
   }
 
-  static JsonView of(Object value) {
-    return new JsonView(MAPPER.valueToTree(value));
-  }
-
   JsonView at(String path) {
     return new JsonView(node.at(path));
   }

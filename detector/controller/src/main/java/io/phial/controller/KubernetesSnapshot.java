@@ -12,8 +12,8 @@ import java.util.Map;
  * @param pods by their owner's key
  * @param machines by name
  * @param namespaces by name
- * @param isSettled false for the first minute of contact. After an outage, Kubernetes needs that
- *     time to catch up, so nothing new counts as late
+ * @param isSettled false while Kubernetes may be catching up after an outage, so that nothing new
+ *     counts as late
  */
 record KubernetesSnapshot(
     List<Workload> workloads,
