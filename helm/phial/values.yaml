@@ -38,7 +38,7 @@ node:
   extraVolumeMounts: []
 
 # Watches annotated Deployments, StatefulSets, DaemonSets, CronJobs and Jobs: see docs/guides/workloads.md.
-# It may list and watch those, pods and Kubernetes nodes in all namespaces. It needs auth.kubernetes.enabled or auth.open.
+# It may list and watch those, pods and Kubernetes nodes in all namespaces, and create events. It needs auth.kubernetes.enabled or auth.open.
 controller:
   enabled: true
   watchAll: false    # watches every workload, unless it or its namespace says phial.io/watch: "false"

@@ -3,6 +3,7 @@ package io.phial.chaos.page;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -56,6 +57,28 @@ class DeadClientPageIT {
 
     page.open("/clients?search=7731&verdict=DEAD");
     browser.await("[data-client-id='fleet/r07/valve-7731-zq']", "Dead", "battery empty");
+  }
+
+  @Test
+  void shouldSayThatAPodIsEjectedAndListItsPastEjections() throws Exception {
+    for (String pod : List.of("a", "b")) {
+      page.put("/v1/clients/shop/web/" + pod + "/beat?interval=1h");
+    }
+    String ask = "/v1/ejections/shop%2Fweb%2Fa?state=";
+    page.open("/clients?prefix=shop/web");
+    browser.until(
+        "the note in the list",
+        () ->
+            page.put(ask + "dead").path("grantMs").asLong() > 0
+                && browser.texts("[data-client-id='shop/web/a']").toString().contains("Ejected"));
+    page.look("ejected-list");
+
+    page.open("/clients/shop%2Fweb%2Fa");
+    page.put(ask + "dead");
+    browser.await("p.banner", "Ejected from its Service since", "because it fails its checks");
+    page.look("ejected-client");
+    page.put(ask + "well");
+    browser.await("ol.history", "Ended", "Ejected");
   }
 
   @Test

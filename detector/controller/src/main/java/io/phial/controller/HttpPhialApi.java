@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 
-/** Calls the nodes over HTTP. Not thread-safe. */
+/** Calls the nodes over HTTP. Thread-safe. */
 final class HttpPhialApi implements PhialApi {
   /** The interval that the controller declares for its own beats. */
   static final long INTERVAL_NANOS = 10 * Nanos.SECOND;
@@ -119,6 +119,12 @@ final class HttpPhialApi implements PhialApi {
       query.put("after", isFlood ? namespace + "0" : last);
     }
     return pods;
+  }
+
+  /** Returns the latest entries of the history about ejections, newest first. */
+  List<JsonView> ejections(long fromMillis) throws IOException {
+    var query = Map.of("kind", "ejection", "from", "" + fromMillis, "limit", "" + PAGE);
+    return JsonView.parse(send("GET", "history", query, "")).list("/entries");
   }
 
   @Override

@@ -132,6 +132,20 @@ final class KubernetesApi {
     }
   }
 
+  /** Creates an object. */
+  void create(String path, JsonView object) throws IOException, InterruptedException {
+    var request =
+        HttpRequest.newBuilder(URI.create(url + path))
+            .timeout(timeout)
+            .header("Content-Type", "application/json")
+            .POST(HttpRequest.BodyPublishers.ofString(object.node().toString()));
+    authorization().ifPresent(value -> request.header("Authorization", value));
+    HttpResponse<String> answer = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+    if (answer.statusCode() / 100 != 2) {
+      throw refusal(answer, answer.body());
+    }
+  }
+
   /** The timeout of a request ends with the headers. */
   private static void closeIfStalled(InputStream body, AtomicLong count, Duration patience) {
     try (body) {

@@ -1,6 +1,5 @@
 package io.phial.node;
 
-import io.phial.node.kubernetes.EjectionRecorder;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.alert.HealthSurvey;
 import io.phial.core.alert.NodeProblem;
@@ -45,6 +44,7 @@ import io.phial.node.events.VerdictEvent;
 import io.phial.node.gossip.GossipService;
 import io.phial.node.ingress.udp.ClientSecrets;
 import io.phial.node.kubernetes.DarkMachineService;
+import io.phial.node.kubernetes.EjectionRecorder;
 import io.phial.node.kubernetes.EjectionService;
 import io.phial.node.logging.Logging;
 import io.phial.node.outbound.ProbeAllowList;

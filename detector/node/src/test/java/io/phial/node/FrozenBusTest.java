@@ -1,6 +1,5 @@
 package io.phial.node;
 
-import java.util.TreeMap;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -21,6 +20,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -29,7 +29,8 @@ import org.junit.jupiter.api.Test;
 /** The questions and answers between nodes. To rename a record's component changes its JSON. */
 class FrozenBusTest {
   private static final Frozen FROZEN = Frozen.read("bus-0.3.0.txt");
-  private static final Map<String, String> JSON = new TreeMap<>(Frozen.read("json-0.3.0.txt").examples());
+  private static final Map<String, String> JSON =
+      new TreeMap<>(Frozen.read("json-0.3.0.txt").examples());
 
   static {
     JSON.putAll(Frozen.read("json-0.4.0.txt").examples());
@@ -72,7 +73,8 @@ class FrozenBusTest {
     FROZEN.check("alert-endings", List.of(Alert.Ending.values()));
     FROZEN.check("blind-causes", List.of(BlindCause.values()));
     FROZEN.check("healths", List.of(Health.values()));
-    FROZEN.check("problem-causes", EnumSet.complementOf(EnumSet.of(NodeProblem.Cause.SHARED_MACHINE)));
+    FROZEN.check(
+        "problem-causes", EnumSet.complementOf(EnumSet.of(NodeProblem.Cause.SHARED_MACHINE)));
     FROZEN.check("probes", List.of(DarkMachineRules.KubeletReachability.values()));
   }
 

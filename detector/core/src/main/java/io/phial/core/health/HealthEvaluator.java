@@ -120,7 +120,9 @@ public final class HealthEvaluator {
 
   /** Its goodbye is lost if it stops together with the nodes, as in an uninstall. */
   private boolean isFormerMachineAgent(String id) {
-    return !watchesMachines && id.startsWith(ClientIds.MACHINES) && !expected.clients().contains(id);
+    return !watchesMachines
+        && id.startsWith(ClientIds.MACHINES)
+        && !expected.clients().contains(id);
   }
 
   /** Sets whether machines have agents. If not, the silence of an earlier one is no failure. */

@@ -1,12 +1,12 @@
 package io.phial.node.api;
 
-import io.phial.core.kubernetes.EjectionTable;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.health.Health;
+import io.phial.core.kubernetes.EjectionTable;
 import io.phial.core.placement.Slots;
 import io.phial.core.record.LastVerdict;
 import io.phial.core.replication.Row;
@@ -245,7 +245,15 @@ public record ClientJson(
       @Nullable List<String> newDuplicateAddresses,
       @Nullable Boolean isPartial,
       @Nullable List<VerdictJson> verdicts) {
-    return with(newProtocol, newProfile, newPayload, newPayloadAgeMs, newDuplicateAddresses, isPartial, verdicts, ejection);
+    return with(
+        newProtocol,
+        newProfile,
+        newPayload,
+        newPayloadAgeMs,
+        newDuplicateAddresses,
+        isPartial,
+        verdicts,
+        ejection);
   }
 
   private ClientJson with(
@@ -304,7 +312,8 @@ public record ClientJson(
   ClientJson withEjection(EjectionTable.@Nullable Status status) {
     return status == null
         ? this
-        : with(protocol, profile, payload, payloadAgeMs, duplicateAddresses, partial, history, status);
+        : with(
+            protocol, profile, payload, payloadAgeMs, duplicateAddresses, partial, history, status);
   }
 
   /** Returns a copy without the details that lists omit. */

@@ -35,7 +35,14 @@ public final class HistoryApi {
   public static final String EJECTION = "ejection";
 
   private static final List<String> KINDS_OF_CLIENTS =
-      List.of("client", "run", HistoryReader.CHECKS, EJECTION, "alert", NotificationRows.KIND, "change");
+      List.of(
+          "client",
+          "run",
+          HistoryReader.CHECKS,
+          EJECTION,
+          "alert",
+          NotificationRows.KIND,
+          "change");
 
   /** Any read right shows these, as it shows the events about nodes. */
   private static final List<String> KINDS_OF_NODES = List.of("node", UptimeRecorder.KIND);

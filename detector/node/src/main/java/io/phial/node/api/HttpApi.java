@@ -1,9 +1,8 @@
 package io.phial.node.api;
 
-import io.phial.core.kubernetes.EjectionTable;
-import java.util.function.UnaryOperator;
 import io.phial.Verdict;
 import io.phial.core.kubernetes.EjectionLimiter;
+import io.phial.core.kubernetes.EjectionTable;
 import io.phial.node.admin.Mutes;
 import io.phial.node.admin.PrefixPurge;
 import io.phial.node.admin.Revocations;
@@ -41,6 +40,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -404,7 +404,8 @@ public final class HttpApi {
   }
 
   private Buffer encoded(ClientsResponse answer) {
-    List<ClientJson> rows = answer.clients().stream().map(ClientJson::inList).map(withEjection).toList();
+    List<ClientJson> rows =
+        answer.clients().stream().map(ClientJson::inList).map(withEjection).toList();
     return Buffer.buffer(Json.encode(new ClientsResponse(answer.total(), answer.partial(), rows)));
   }
 

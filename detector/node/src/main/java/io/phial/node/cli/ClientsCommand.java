@@ -167,7 +167,8 @@ final class ClientsCommand extends QueryCommand {
       if (name.endsWith("Ms")) {
         table.row(name.substring(0, name.length() - 2), client.duration(name));
       } else if (name.equals("ejection")) {
-        table.row(name, client.object(name).text("state") + ": " + client.object(name).text("reason"));
+        table.row(
+            name, client.object(name).text("state") + ": " + client.object(name).text("reason"));
       } else if (!name.equals("history")) {
         table.row(name, client.text(name));
       }

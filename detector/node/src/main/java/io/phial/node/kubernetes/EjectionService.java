@@ -1,14 +1,12 @@
 package io.phial.node.kubernetes;
 
-import org.jspecify.annotations.Nullable;
-import io.phial.core.kubernetes.EjectionTable;
-import java.util.Optional;
 import io.phial.Verdict;
 import io.phial.common.Nanos;
 import io.phial.core.health.Health;
 import io.phial.core.kubernetes.EjectionLimiter;
 import io.phial.core.kubernetes.EjectionLimiter.Decision;
 import io.phial.core.kubernetes.EjectionLimiter.Request;
+import io.phial.core.kubernetes.EjectionTable;
 import io.phial.node.admin.Expectations;
 import io.phial.node.api.ClientJson;
 import io.phial.node.api.ClientsQuery;
@@ -25,8 +23,10 @@ import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Takes the requests of unhealthy pods to the one node that runs the {@link EjectionLimiter}: the
