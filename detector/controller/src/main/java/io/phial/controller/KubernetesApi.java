@@ -20,6 +20,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import tools.jackson.core.JacksonException;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Calls the API server with the token of the pod. All calls block. Thread-safe. */
 final class KubernetesApi {
@@ -133,12 +134,12 @@ final class KubernetesApi {
   }
 
   /** Creates an object. */
-  void create(String path, JsonView object) throws IOException, InterruptedException {
+  void create(String path, Map<String, ?> object) throws IOException, InterruptedException {
     var request =
         HttpRequest.newBuilder(URI.create(url + path))
             .timeout(timeout)
             .header("Content-Type", "application/json")
-            .POST(HttpRequest.BodyPublishers.ofString(object.node().toString()));
+            .POST(HttpRequest.BodyPublishers.ofString(JsonMapper.shared().writeValueAsString(object)));
     authorization().ifPresent(value -> request.header("Authorization", value));
     HttpResponse<String> answer = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
     if (answer.statusCode() / 100 != 2) {

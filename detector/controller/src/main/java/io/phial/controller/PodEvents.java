@@ -134,7 +134,7 @@ final class PodEvents {
             "count",
             1);
     try {
-      kubernetes.create(base + "/events", JsonView.of(event));
+      kubernetes.create(base + "/events", event);
     } catch (KubernetesApi.StatusException e) {
       if (e.code == 401 || e.code == 429 || e.code >= 500) {
         throw e;

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.json.JsonMapper;
 
 class PodEventsTest {
   private static final long NOW = 1_000_000;
@@ -52,7 +53,7 @@ class PodEventsTest {
     } else {
       events.add(JsonView.parse(new String(exchange.getRequestBody().readAllBytes(), UTF_8)));
     }
-    byte[] bytes = JsonView.of(body).node().toString().getBytes(UTF_8);
+    byte[] bytes = JsonMapper.shared().writeValueAsBytes(body);
     exchange.sendResponseHeaders(status, bytes.length);
     exchange.getResponseBody().write(bytes);
     exchange.close();
