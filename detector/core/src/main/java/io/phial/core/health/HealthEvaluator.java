@@ -178,7 +178,7 @@ public final class HealthEvaluator {
         switch (health) {
           case RESTARTING, CRASHED_AGAIN -> crashLoops.describe(id) + "; ";
           case STAYS_AWAY -> "is expected, but has left; ";
-          case LEFT -> isFormerMachineAgent(id) ? "machines are no longer watched; " : "";
+          case LEFT -> client.verdict() == Verdict.DEAD ? "machines are no longer watched; " : "";
           default -> "";
         };
     return cause
