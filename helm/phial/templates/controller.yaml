@@ -85,9 +85,14 @@ spec:
             - {name: PHIAL_MACHINE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             - {name: PHIAL_WORKLOAD, value: "StatefulSet {{ .Release.Namespace }}/{{ include "phial.fullname" . }}"}
             - {name: PHIAL_WATCH_ALL, value: {{ quote .Values.controller.watchAll }}}
+            - {name: PHIAL_HEALTH_PORT, value: {{ quote .Values.ports.health }}}
             {{- with .Values.controller.jvmOptions }}
             - {name: _JAVA_OPTIONS, value: {{ quote . }}}
             {{- end }}
+          ports: [{name: health, containerPort: {{ .Values.ports.health }}}]
+          startupProbe: {httpGet: {path: /livez, port: health}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 60}
+          livenessProbe: {httpGet: {path: /livez, port: health}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
+          readinessProbe: {httpGet: {path: /readyz, port: health}, periodSeconds: 5, timeoutSeconds: 5}
           resources: {{ toJson .Values.controller.resources }}
           securityContext: {{ toJson .Values.securityContext }}
           volumeMounts: [{name: access, mountPath: /etc/phial/access, readOnly: true}]

@@ -57,3 +57,34 @@ metadata:
 data:
   {{ $uid }}.json: | {{- toPrettyJson $dashboard | nindent 4 }}
 {{- end }}
+{{- if and .Values.serviceMonitor.enabled (include "phial.hasController" .) }}
+{{- $selector := include "phial.selectorLabels" . | replace "component: node" "component: controller" }}
+{{- $labels := include "phial.labels" . | replace "component: node" "component: controller" }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-controller
+  namespace: {{ $.Release.Namespace | quote }}
+  labels: {{- $labels | nindent 4 }}
+spec:
+  clusterIP: None
+  selector: {{- $selector | nindent 4 }}
+  ports: [{name: health, port: {{ .Values.ports.health }}, targetPort: health}]
+---
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: {{ $name }}-controller
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- $labels | nindent 4 }}
+    {{- with .Values.serviceMonitor.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+spec:
+  selector:
+    matchLabels: {{- $selector | nindent 6 }}
+  endpoints:
+    - port: health
+      path: /metrics
+      interval: {{ .Values.serviceMonitor.interval }}
+{{- end }}

@@ -108,7 +108,7 @@ final class HttpPhialApi implements PhialApi {
                   new DeadPod(
                       row.text("/id"),
                       !row.text("/evidence").equals("REPORTED"),
-                      row.text("/reason").contains(PodIds.NOT_WATCHED))));
+                      row.text("/reason").contains(PodIds.NOT_WATCHED), row.text("/reason"))));
       if (rows.size() < PAGE) {
         break;
       }

@@ -35,8 +35,9 @@ interface PhialApi {
    *
    * @param isSilent false if its sidecar has reported the failure
    * @param isUnwatched whether that failure is only about the sidecar's own settings
+   * @param reason why it is DEAD
    */
-  record DeadPod(String id, boolean isSilent, boolean isUnwatched) {}
+  record DeadPod(String id, boolean isSilent, boolean isUnwatched, String reason) {}
 
   List<DeadPod> deadPods() throws IOException;
 

@@ -200,6 +200,10 @@ record Pod(
         return crash == null ? reason + ": " + named(container, name) : crash.text;
       }
     }
+    // The kubelet may show no back-off, and a container that it has just started is not ready yet.
+    if (crash != null && containers.stream().anyMatch(one -> isDownSinceCrash(one, pod, crash))) {
+      return crash.text;
+    }
     if (pod.condition("PodReadyToStartContainers").text("/status").equals("False")) {
       // Only an event names the cause, and the controller has no right to read those.
       return "not ready: pod "
@@ -214,6 +218,15 @@ record Pod(
                 : "not ready: " + named(one, name))
         .findFirst()
         .orElse("not ready: pod " + name + " is " + pod.text("/status/phase"));
+  }
+
+  private static boolean isDownSinceCrash(JsonView container, JsonView pod, Crash crash) {
+    long unreadyMillis = pod.condition("Ready").millis("/lastTransitionTime");
+    return !container.is("/ready")
+        && unreadyMillis <= crash.atMillis + FIRST_STATUS_MILLIS
+        && Stream.of("/state", "/lastState")
+            .filter(state -> container.has(state + "/terminated"))
+            .anyMatch(state -> container.millis(state + "/terminated/finishedAt") == crash.atMillis);
   }
 
   private static String named(JsonView container, String pod) {

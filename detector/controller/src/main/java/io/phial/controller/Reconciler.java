@@ -465,7 +465,7 @@ final class Reconciler {
         .filter(pod -> !pod.isOver())
         .forEach(pod -> pods.put(pod.namespace() + "/" + pod.name(), pod));
     List<String> deleted = new ArrayList<>();
-    List<Pod> reported = new ArrayList<>();
+    Map<Pod, String> reported = new HashMap<>();
     List<Pod> silent = new ArrayList<>();
     List<Pod> unwatched = new ArrayList<>();
     for (PhialApi.DeadPod dead : nodes.deadPods()) {
@@ -474,8 +474,10 @@ final class Reconciler {
         continue;
       }
       Optional<Pod> pod = podsOf(id, pods).findAny();
-      if (pod.isPresent() && (!dead.isSilent() || dead.isUnwatched())) {
-        (dead.isUnwatched() ? unwatched : reported).add(pod.get());
+      if (pod.isPresent() && dead.isUnwatched()) {
+        unwatched.add(pod.get());
+      } else if (pod.isPresent() && !dead.isSilent()) {
+        reported.put(pod.get(), dead.reason());
       } else if (!expectedByOthers.contains(id)
           && pod.stream()
               .allMatch(it ->

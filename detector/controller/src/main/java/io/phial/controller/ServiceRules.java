@@ -34,6 +34,9 @@ final class ServiceRules {
   private static final long EJECTION_MILLIS = 10_000;
   private static final long HUNG_MILLIS = 5_000;
 
+  /** A little less than the nodes wait before they tell of a group below its minimum. */
+  private static final long DOWN_MILLIS = 10_000;
+
   /** A machine that is back needs this long to report what has become of its pods. */
   private static final long RETURN_MILLIS = 15_000;
 
@@ -145,11 +148,16 @@ final class ServiceRules {
   private record PodSummary(
       int replicas, List<Pod> pods, List<Pod> own, String machine, String crash, String late) {}
 
+  private record Report(String reason, long sinceMillis) {}
+
   /** By the key of a group's first workload. */
   private final Map<String, OutageHistory> histories = new HashMap<>();
 
   /** Since when each ready pod has been DEAD. */
   private Map<List<String>, Long> deadSinceMillis = Map.of();
+
+  /** What the sidecar of each DEAD pod has reported, ready or not. */
+  private Map<List<String>, Report> reports = Map.of();
 
   /** The pods whose sidecars say nothing about their programs. */
   private Set<List<String>> unwatched = Set.of();
@@ -222,7 +230,8 @@ final class ServiceRules {
           (history.isNew && isLate) ? fullMin : Math.min(fullMin, Math.max(before, ready));
       min = Math.min(min, history.reachedMin);
     }
-    fault = first(notEjected(own, nowMillis), first(fault, history.update(own, min, nowMillis)));
+    fault = withEjection(first(fault, history.update(own, min, nowMillis)), own, nowMillis);
+    fault = first(fault, (ready < min && machine.isEmpty()) ? lastingCrash(own, nowMillis) : "");
     // The machine stays the cause while other pods take the places of those that it ran.
     machine = first(machine, (ready < wanted && fault.isEmpty()) ? machineBefore : "");
     boolean isDown = isLate && ready + coming < min;
@@ -234,8 +243,8 @@ final class ServiceRules {
     boolean isPlain = id.equals(services.get(0).name().id());
     if (!isPlain && working + coming < min) {
       // The nodes may take its sidecars for those of its namesake.
-      Optional<String> hung = deadFor(HUNG_MILLIS, own.stream(), nowMillis);
-      fault = first(fault, hung.map(pod -> "failed checks: pod " + pod + " is DEAD").orElse(""));
+      Optional<Pod> hung = deadFor(HUNG_MILLIS, own.stream(), nowMillis);
+      fault = first(fault, hung.map(this::failedChecks).orElse(""));
       isDown |= hung.isPresent();
     }
     boolean hasSidecars = hasSidecars(services, namesakes, isPlain, cluster);
@@ -455,14 +464,20 @@ final class ServiceRules {
   }
 
   /** Takes all pods whose sidecars report that they are DEAD, are silent, or cannot watch them. */
-  void onDead(List<Pod> pods, List<Pod> silentPods, List<Pod> unwatchedPods, long nowMillis) {
+  void onDead(Map<Pod, String> pods, List<Pod> silentPods, List<Pod> unwatchedPods, long nowMillis) {
     Map<List<String>, Long> before = deadSinceMillis;
     deadSinceMillis =
-        pods.stream()
+        pods.keySet().stream()
             .filter(Pod::isReady)
             .map(ServiceRules::keyOf)
             .distinct()
             .collect(Collectors.toMap(key -> key, key -> before.getOrDefault(key, nowMillis)));
+    Map<List<String>, Report> latest = new HashMap<>();
+    pods.forEach((pod, reason) -> {
+      Report known = reports.get(keyOf(pod));
+      latest.put(keyOf(pod), known == null ? new Report(reason, nowMillis) : known);
+    });
+    reports = latest;
     silent = silentPods.stream().map(ServiceRules::keyOf).collect(Collectors.toSet());
     unwatched = unwatchedPods.stream().map(ServiceRules::keyOf).collect(Collectors.toSet());
   }
@@ -482,22 +497,48 @@ final class ServiceRules {
     return List.of(pod.namespace(), pod.name());
   }
 
-  /** Says that a pod gets traffic although its team has asked for its ejection, or nothing. */
-  private String notEjected(List<Pod> pods, long nowMillis) {
+  /** Adds to the cause that a pod gets traffic although its team has asked for its ejection. */
+  private String withEjection(String fault, List<Pod> pods, long nowMillis) {
     return deadFor(EJECTION_MILLIS, pods.stream().filter(Pod::mayBeEjected), nowMillis)
-        .map(pod ->
-            "not ejected: pod "
-                + pod
-                + " is DEAD, but stays in its Service; its sidecar's log says why")
-        .orElse("");
+        .map(pod -> {
+          boolean isShared =
+              pods.stream().noneMatch(it -> it.isReady() && !deadSinceMillis.containsKey(keyOf(it)));
+          return first(fault, failedChecks(pod))
+              + (isShared
+                  ? "; not ejected, because no pod is well"
+                  : "; pod " + pod.name() + " is not ejected, and its sidecar's log says why");
+        })
+        .orElse(fault);
   }
 
-  /** Names a pod that has been ready and DEAD for longer than a time. */
-  private Optional<String> deadFor(long millis, Stream<Pod> pods, long nowMillis) {
+  private String failedChecks(Pod pod) {
+    Report report = reports.get(keyOf(pod));
+    return "failed checks: pod " + pod.name() + " " + (report == null ? "is DEAD" : report.reason);
+  }
+
+  /**
+   * Names a crash that is too early to be a fault. The nodes are about to tell of its DEAD sidecar
+   * anyway, and only Kubernetes knows the exit code.
+   */
+  private String lastingCrash(List<Pod> pods, long nowMillis) {
+    for (Pod pod : pods) {
+      Report report = reports.get(keyOf(pod));
+      Pod.Crash crash = pod.crash();
+      if (report != null
+          && nowMillis - report.sinceMillis >= DOWN_MILLIS
+          && crash != null
+          && pod.trouble().equals(crash.text())) {
+        return crash.text();
+      }
+    }
+    return "";
+  }
+
+  /** Finds a pod that has been ready and DEAD for longer than a time. */
+  private Optional<Pod> deadFor(long millis, Stream<Pod> pods, long nowMillis) {
     return pods.filter(
             pod -> nowMillis - deadSinceMillis.getOrDefault(keyOf(pod), nowMillis) > millis)
-        .map(Pod::name)
-        .min(Comparator.naturalOrder());
+        .min(Comparator.comparing(Pod::name));
   }
 
   /** Forgets the workloads that have none of these keys. */

@@ -1,88 +1,195 @@
 package io.phial.controller;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.phial.controller.FakeApiServer.answer;
+import static io.phial.controller.FakeApiServer.page;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
-import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
-import io.fabric8.kubernetes.api.model.WatchEvent;
-import io.fabric8.kubernetes.client.Config;
-import io.fabric8.kubernetes.client.dsl.base.ResourceDefinitionContext;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
+@Timeout(60)
 class KubernetesWatchTest {
+  private static final Duration LONG = Duration.ofSeconds(10);
+  private static final Duration SHORT = Duration.ofSeconds(1);
+  private static final String PODS = "pods?limit=500";
   private static final String ODD =
       """
-      {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a", "managedFields": [{"fieldsV1": %s}]},
+      {"metadata": {"name": "%s", "resourceVersion": "2", "managedFields": [{"fieldsV1": %s}]},
        "spec": {"volumes": [{"emptyDir": {}, "flexVolume": {"options": {"%s": ""}}}]}}\
       """
-          .formatted("{\"f:a\":".repeat(9_000) + "{}" + "}".repeat(9_000), "k".repeat(60_000));
+          .formatted("odd", "{\"f:a\":".repeat(9_000) + "{}" + "}".repeat(9_000), "k".repeat(60_000));
 
-  @Test
-  void shouldReadAnyObjectThatTheApiServerAccepts() throws IOException {
-    var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    server.createContext("/", KubernetesWatchTest::list);
-    server.start();
-    Config config = Config.empty();
-    config.setMasterUrl("http://127.0.0.1:" + server.getAddress().getPort());
-    try (var client = KubernetesWatch.connect(config)) {
-      GenericKubernetesResource pod =
-          client
-              .genericKubernetesResources(
-                  new ResourceDefinitionContext.Builder()
-                      .withVersion("v1")
-                      .withKind("Pod")
-                      .withNamespaced(true)
-                      .build())
-              .inAnyNamespace()
-              .list()
-              .getItems()
-              .get(0);
-      assertThat(JsonView.of(pod.getAdditionalProperties()).has("/spec/volumes/0/emptyDir"))
-          .isTrue();
-      String event = "{\"type\": \"ADDED\", \"object\": " + ODD + "}";
-      assertThat(client.getKubernetesSerialization().unmarshal(event, WatchEvent.class).getType())
-          .isEqualTo("ADDED");
-    } finally {
-      server.stop(0);
-    }
+  private final FakeApiServer server = new FakeApiServer();
+  private KubernetesWatch watch = new KubernetesWatch(server.client(LONG), true);
+
+  KubernetesWatchTest() throws IOException {}
+
+  @AfterEach
+  void stop() throws IOException {
+    watch.close();
+    server.close();
   }
 
-  /** An HTTP/2 connection outlives its timeouts, and stays stuck after the network is back. */
   @Test
-  void shouldNotOfferHttp2() throws IOException {
-    Set<String> headers = ConcurrentHashMap.newKeySet();
-    var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    server.createContext(
-        "/",
-        exchange -> {
-          headers.addAll(exchange.getRequestHeaders().keySet());
-          exchange.close();
-        });
-    server.start();
-    Config config = Config.empty();
-    config.setMasterUrl("http://127.0.0.1:" + server.getAddress().getPort());
-    config.setRequestRetryBackoffLimit(0);
-    try (var client = KubernetesWatch.connect(config)) {
-      assertThatThrownBy(() -> new KubernetesWatch(client, false).read(0))
-          .hasMessageContaining("does not answer");
-      assertThat(headers).contains("Host").doesNotContain("Upgrade");
-    } finally {
-      server.stop(0);
-    }
+  void shouldReadAnyObjectThatTheApiServerAcceptsFromAllPages() throws Exception {
+    server.pages.put(PODS, page("x=", ODD));
+    server.pages.put(PODS + "&continue=x%3D", page("", object("a", 1, "")));
+    start(LONG);
+    assertThat(pods()).containsExactly("a", "odd");
+    latest("pods").send("ADDED", ODD.replace("odd", "new"));
+    await(() -> pods().contains("new"));
   }
 
-  private static void list(HttpExchange exchange) throws IOException {
-    try (exchange) {
-      exchange.sendResponseHeaders(200, 0);
-      exchange.getResponseBody().write(("{\"items\": [" + ODD + "]}").getBytes(UTF_8));
+  @Test
+  void shouldReplaceASilentWatchAndGoOnFromItsLastEvent() throws Exception {
+    start(SHORT);
+    latest("pods").send("ADDED", object("a", 7, ""));
+    await(() -> pods().contains("a"));
+    FakeApiServer.Watch dead = latest("pods");
+    dead.isSilent = true;
+    await(() -> !server.watches("pods").getLast().equals(dead));
+    assertThat(latest("pods").target).endsWith("resourceVersion=7");
+    latest("pods").send("ADDED", object("b", 8, ""));
+    await(() -> pods().contains("b"));
+    assertThat(server.lists("pods")).isOne();
+  }
+
+  @Test
+  void shouldLeaveAQuietClusterAlone() throws Exception {
+    start(SHORT);
+    await(() -> server.watches("pods").stream().mapToInt(one -> one.pongs).sum() > 8);
+    await(() -> watch.gap().isEmpty());
+    assertThat(server.lists("pods")).isOne();
+  }
+
+  @Test
+  void shouldListAgainIfAWatchNeverSaysAnything() throws Exception {
+    server.swallowsFrames = true;
+    watch = new KubernetesWatch(server.client(SHORT), true);
+    watch.start();
+    await(() -> !server.watches("pods").isEmpty());
+    server.pages.put(PODS, page("", object("a", 1, "")));
+    await(() -> pods().contains("a"));
+  }
+
+  @Test
+  void shouldListOnlyTheKindWhoseEventsHaveExpired() throws Exception {
+    server.pages.put(PODS, page("", object("a", 1, "")));
+    start(LONG);
+    server.pages.put(PODS, page("", object("b", 1, "")));
+    latest("pods").send("ERROR", "{\"code\": 410}");
+    await(() -> pods().equals(List.of("b")));
+    assertThat(server.lists("nodes")).isOne();
+  }
+
+  @Test
+  void shouldRepeatOnlyTheRequestThatWasRefused() throws Exception {
+    String refusal = answer(429, "Retry-After: 0", "Too many requests");
+    server.answers.addAll(
+        List.of(
+            answer(200, "", page("x", object("a", 1, ""))),
+            refusal,
+            answer(200, "", page("", object("b", 1, ""))),
+            refusal));
+    start(LONG);
+    assertThat(pods()).containsExactly("a", "b");
+    assertThat(server.lists("pods")).isEqualTo(3);
+    assertThat(watch.reflectors().stream().mapToLong(one -> one.refusals.get()).sum()).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"429, Retry-After: 0, 11", "503, Retry-After: 0, 11", "503, '', 1", "403, Retry-After: 0, 1"})
+  void shouldRetryAsClientGoDoes(int code, String header, int requests) throws IOException {
+    server.answers.addAll(Collections.nCopies(20, answer(code, header, "{\"message\": \"no\"}")));
+    KubernetesApi api = server.client(LONG);
+    assertThatThrownBy(() -> KubernetesApi.retry(() -> api.list("/" + PODS, _ -> {}), _ -> {}))
+        .hasMessageEndingWith(code + ": no");
+    assertThat(server.targets).hasSize(requests);
+  }
+
+  @Test
+  void shouldGiveUpOnAListThatStopsHalfway() throws IOException {
+    String whole = answer(200, "", page("", object("a", 1, "")));
+    server.answers.add(whole.substring(0, whole.length() - 2));
+    KubernetesApi api = server.client(Duration.ofMillis(200));
+    assertThatThrownBy(() -> api.list("/" + PODS, _ -> {})).isInstanceOf(IOException.class);
+  }
+
+  @Test
+  void shouldKeepADeletedJobUntilTheNodesHaveHeardOfIt() throws Exception {
+    server.pages.put("namespaces?limit=500", page("", namespace(1)));
+    start(LONG);
+    latest("jobs").send("DELETED", object("once", 2, ", " + created(2)));
+    await(() -> !watch.snapshot(true).workloads().isEmpty());
+    for (int pass = 0; pass < 40; pass++) {
+      watch.onPassed();
+    }
+    assertThat(watch.snapshot(true).workloads()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldDropTheJobsOfADeletedNamespace(boolean isCreatedAgain) throws Exception {
+    server.pages.put("namespaces?limit=500", page("", namespace(1)));
+    start(LONG);
+    latest("jobs").send("DELETED", object("migrate", 2, ", " + created(2)));
+    await(() -> !watch.snapshot(true).workloads().isEmpty());
+    latest("namespaces").send("DELETED", namespace(1));
+    if (isCreatedAgain) {
+      latest("namespaces").send("ADDED", namespace(3));
+    }
+    latest("namespaces").send("ADDED", namespace(3).replace("shop", "last"));
+    await(() -> watch.snapshot(true).namespaces().containsKey("last"));
+    assertThat(watch.snapshot(true).workloads()).isEmpty();
+  }
+
+  private void start(Duration timeout) throws Exception {
+    watch = new KubernetesWatch(server.client(timeout), true);
+    watch.start();
+    await(() -> watch.gap().isEmpty());
+    latest("pods");
+  }
+
+  private FakeApiServer.Watch latest(String plural) throws InterruptedException {
+    await(() -> !server.watches(plural).isEmpty() && server.watches(plural).getLast().pongs > 0);
+    return server.watches(plural).getLast();
+  }
+
+  private List<String> pods() {
+    return watch.snapshot(true).pods().values().stream()
+        .flatMap(List::stream)
+        .map(Pod::name)
+        .sorted()
+        .toList();
+  }
+
+  private static String object(String name, int version, String more) {
+    return "{\"metadata\": {\"namespace\": \"shop\", \"name\": \"%s\", \"resourceVersion\": \"%s\"%s}}"
+        .formatted(name, version, more);
+  }
+
+  private static String namespace(int day) {
+    return "{\"metadata\": {\"name\": \"shop\", \"resourceVersion\": \"1\", " + created(day) + "}}";
+  }
+
+  private static String created(int day) {
+    return "\"creationTimestamp\": \"2026-06-0" + day + "T00:00:00Z\"";
+  }
+
+  /** The timeout of the test ends the wait. */
+  static void await(BooleanSupplier condition) throws InterruptedException {
+    while (!condition.getAsBoolean()) {
+      Thread.sleep(10);
     }
   }
 }

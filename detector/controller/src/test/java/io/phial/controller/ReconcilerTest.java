@@ -566,7 +566,44 @@ class ReconcilerTest implements PhialApi {
     assertThat(web()).containsEntry("ready", "1").doesNotContainKey("fault");
     isSilent = false;
     pass(30);
-    assertThat(web().get("fault")).startsWith("not ejected: pod a");
+    String cause = "failed checks: pod a reported a failure: status 503; ";
+    assertThat(web()).containsEntry("fault", cause + "not ejected, because no pod is well");
+    pod("b", READY);
+    pass(2);
+    assertThat(web().get("fault")).startsWith(cause + "pod a is not ejected");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"state", "state: {running: {}}, lastState"})
+  void shouldNameTheExitCodeOfEarlyCrashesThatComeAgainAndAgain(String state) throws IOException {
+    deployment(WATCH, 1);
+    for (int crash = 0; crash < 3; crash++) {
+      pod("a", READY);
+      pass(20);
+      pod("a", crashedNow(state));
+      pass(2);
+    }
+    assertThat(web().get("fault")).endsWith("exit code 3: container app of pod a");
+  }
+
+  @Test
+  void shouldNameTheExitCodeBeforeTheNodesTellOfADeadSidecar() throws IOException {
+    deployment(WATCH, 1);
+    podWithSidecar("a", "ReplicaSet", READY);
+    pass(20);
+    podWithSidecar("a", "ReplicaSet", crashedNow("state"));
+    dead.add("shop/web/a");
+    isSilent = false;
+    pass(8);
+    assertThat(web()).doesNotContainKey("fault");
+    pass(10);
+    assertThat(web()).containsEntry("fault", "exit code 3: container app of pod a");
+  }
+
+  private String crashedNow(String state) {
+    return unreadySinceNow()
+        + ", containerStatuses: [{name: app, %s: {terminated: {exitCode: 3, finishedAt: %s}}}]"
+            .formatted(state, now());
   }
 
   @Test
@@ -889,7 +926,7 @@ class ReconcilerTest implements PhialApi {
 
   @Override
   public List<DeadPod> deadPods() {
-    return dead.stream().map(id -> new DeadPod(id, isSilent, isUnwatched)).toList();
+    return dead.stream().map(id -> new DeadPod(id, isSilent, isUnwatched, "reported a failure: status 503")).toList();
   }
 
   @Override

@@ -186,8 +186,8 @@ final class SimulatedCluster {
     nowMillis = millis;
   }
 
-  KubernetesSnapshot snapshot(boolean isSettled) {
-    if (snapshot == null || snapshot.isSettled() != isSettled) {
+  KubernetesSnapshot snapshot() {
+    if (snapshot == null) {
       List<Workload> workloads = new ArrayList<>(jobs.values());
       List<Pod> pods = new ArrayList<>(jobPods.values());
       for (App app : apps) {
@@ -197,7 +197,7 @@ final class SimulatedCluster {
       Map<String, KubernetesSnapshot.Machine> machines = new HashMap<>();
       hosts.forEach(host -> machines.put(host.name, host.object));
       var byOwner = pods.stream().collect(Collectors.groupingBy(Pod::owner));
-      snapshot = new KubernetesSnapshot(workloads, byOwner, machines, Map.of(), isSettled);
+      snapshot = new KubernetesSnapshot(workloads, byOwner, machines, Map.of(), true);
     }
     return snapshot;
   }

@@ -56,10 +56,15 @@ final class Week implements PhialApi {
       new NotificationScheduler(
           NotificationScheduler.Style.CHAT, 0, true, NotificationScheduler.State.EMPTY);
   private long passedMillis;
+  private final SimulatedWatch watch;
+  private Blindness blindness = new Blindness(MONDAY);
+  private KubernetesSnapshot seen;
+  private boolean isControllerDead;
 
   Week(long seed) {
     random = new Random(seed * 0x9E3779B97F4A7C15L);
     cluster = new SimulatedCluster(random, MONDAY);
+    watch = new SimulatedWatch(seed);
     hasDarkMachines = random.nextBoolean();
     rules = new WeekRules(cluster, hasDarkMachines);
     for (int i = 0; i < 4; i++) {
@@ -71,6 +76,7 @@ final class Week implements PhialApi {
     cluster.after(0, () -> {});
     for (int burst = 0; burst < BURSTS; burst++) {
       long atMillis = (24L * burst + 1 + random.nextInt(20)) * 60 * MINUTE;
+      watch.plan(MONDAY + atMillis);
       for (int i = 0, count = 1 + random.nextInt(4); i < count; i++) {
         cluster.after(atMillis + between(0, 8 * MINUTE), this::happen);
       }
@@ -99,16 +105,17 @@ final class Week implements PhialApi {
       boolean isCalm =
           table.rows().isEmpty()
               && nowMillis - cluster.changedMillis > 10 * MINUTE
+              && watch.at(nowMillis) == SimulatedWatch.State.CURRENT
               && !rules.hasCause();
       if (isCalm && cluster.nextEventMillis() == NEVER) {
         break;
       }
       // Long after a change, only long waits are left, and the rules allow for coarse steps.
       long stepMillis = nowMillis - cluster.changedMillis < 30_000 ? 1_000 : 10_000;
+      long nextMillis = Math.min(cluster.nextEventMillis(), watch.nextChangeMillis(nowMillis));
       cluster.advanceTo(
-          Math.max(
-              nowMillis + 1_000,
-              Math.min(isCalm ? NEVER : nowMillis + stepMillis, cluster.nextEventMillis())));
+          Math.max(nowMillis + 1_000, Math.min(isCalm ? NEVER : nowMillis + stepMillis, nextMillis)));
+      blindness.update(watch.gapAt(nowMillis), cluster.nowMillis);
       step(cluster.nowMillis);
     }
     return rules.finding();
@@ -119,10 +126,20 @@ final class Week implements PhialApi {
   }
 
   private void step(long nowMillis) throws IOException {
-    if (nowMillis - passedMillis >= 2_000) {
+    SimulatedWatch.State state = watch.at(nowMillis);
+    rules.onWatch(state);
+    boolean isFailing = !blindness.failure().isEmpty();
+    isControllerDead |= isFailing;
+    if (nowMillis - passedMillis >= 2_000 && watch.gapAt(nowMillis).isEmpty()) {
       passedMillis = nowMillis;
+      KubernetesSnapshot view = state == SimulatedWatch.State.SILENT ? seen : cluster.snapshot();
+      seen = view;
       reconciler.pass(
-          cluster.snapshot(nowMillis - rules.restartedMillis > MINUTE), nowMillis, () -> true);
+          new KubernetesSnapshot(
+              view.workloads(), view.pods(), view.machines(), Map.of(), blindness.isSettled()),
+          nowMillis,
+          () -> true);
+      isControllerDead = isFailing;
     }
     rules.observe();
     table.step(survey().present(List.of()), nowMillis);
@@ -186,6 +203,12 @@ final class Week implements PhialApi {
       reasons.put(id, new ScanResult.Explanation("run failed", "", "", ""));
       failing.add(new FailureCounts.Count(id, false, List.of(id), 0, "", false, false));
     }
+    watched.put(Reconciler.ID, isControllerDead ? Health.DEAD : Health.WELL);
+    if (isControllerDead) {
+      String id = Reconciler.ID;
+      reasons.put(id, new ScanResult.Explanation("blind", "", "", ""));
+      failing.add(new FailureCounts.Count(id, false, List.of(id), 0, "", false, false));
+    }
     var findings = new ScanResult(failing, watched, reasons, members, List.of(), Map.of());
     var answer =
         new HealthSurvey.Answer(
@@ -242,6 +265,7 @@ final class Week implements PhialApi {
       case "restart" -> {
         rules.log("the controller restarts");
         reconciler = new Reconciler(this, "");
+        blindness = new Blindness(cluster.nowMillis);
         rules.restartedMillis = cluster.nowMillis;
       }
       case "handover" -> {
@@ -464,7 +488,7 @@ final class Week implements PhialApi {
   public List<DeadPod> deadPods() {
     return cluster.sidecars.values().stream()
         .filter(SimulatedCluster::isDead)
-        .map(pod -> new DeadPod(pod.id(), pod.isSilent, false))
+        .map(pod -> new DeadPod(pod.id(), pod.isSilent, false, "reported a failure"))
         .toList();
   }
 

@@ -31,6 +31,7 @@ import java.util.function.Predicate;
  *   <li>Other trouble has at least a warning.
  *   <li>Nothing else is critical.
  *   <li>An alert ends after its cause.
+ *   <li>A controller that is blind for long says so. Until it can judge again, the rest may wait.
  * </ol>
  */
 final class WeekRules {
@@ -70,6 +71,15 @@ final class WeekRules {
   private final Map<String, Alert> chatted = new TreeMap<>();
   private final Set<String> episodes = new HashSet<>();
   private final List<String> log = new ArrayList<>();
+  private SimulatedWatch.State watch = SimulatedWatch.State.CURRENT;
+  private Cause blindness;
+
+  /** When the controller can judge again after its latest outage. */
+  private long sightMillis;
+
+  /** When a watch was last silent or refused. */
+  private long delayedMillis;
+
   private long calmMillis;
   private String finding = "";
 
@@ -122,6 +132,27 @@ final class WeekRules {
     truth(app).plannedMillis = cluster.nowMillis;
   }
 
+  void onWatch(SimulatedWatch.State state) {
+    long nowMillis = cluster.nowMillis;
+    if (state != watch) {
+      log("the watch is " + state);
+      counts.merge(state.name(), 1, Integer::sum);
+      if (state == SimulatedWatch.State.AWAY) {
+        blindness = begin("blind", Reconciler.ID);
+        sightMillis = NEVER;
+      } else if (watch == SimulatedWatch.State.AWAY) {
+        end(blindness);
+        sightMillis = nowMillis + Math.min(MINUTE, nowMillis - blindness.fromMillis);
+      } else {
+        delayedMillis = nowMillis;
+      }
+      watch = state;
+    }
+    if (state == SimulatedWatch.State.AWAY && nowMillis - blindness.fromMillis > 100_000) {
+      require(isTold(paged, Reconciler.ID, true), "blind and silent", Reconciler.ID);
+    }
+  }
+
   Cause begin(String kind, String subject) {
     log(subject + " begins: " + kind);
     counts.merge(kind, 1, Integer::sum);
@@ -149,6 +180,10 @@ final class WeekRules {
         () -> {
           // The count of outages begins again with a new controller, or on another node.
           long countedMillis = cluster.nowMillis - Math.max(restartedMillis, handedOverMillis);
+          // So it does after an outage, which may also hide a crash that is over.
+          if (sightMillis > cause.fromMillis) {
+            return;
+          }
           if (cause.toMillis != NEVER && REPEATED.contains(cause.kind)) {
             return;
           } else if (REPEATED.contains(cause.kind) && countedMillis < millis) {
@@ -219,7 +254,7 @@ final class WeekRules {
     if (found != null) {
       found.alerts++;
     } else {
-      require(isOnlySign(alert), "an alert without a cause of its own", alert.subject());
+      require(isOnlySign(alert) || isUnexplained(alert), "an alert without a cause of its own", alert.subject());
     }
   }
 
@@ -244,6 +279,13 @@ final class WeekRules {
                     .distinct()
                     .toList())
             .anyMatch(subjects -> subjects.equals(List.of(alert.subject())));
+  }
+
+  /** A blind controller cannot tell the nodes why the sidecars on a machine are silent. */
+  private boolean isUnexplained(Alert alert) {
+    return alert.openedAtMillis() < sightMillis
+        && cluster.sidecars.values().stream()
+            .anyMatch(pod -> pod.isSilent && pod.app.subject().equals(alert.subject()));
   }
 
   private boolean hasOwnCause(App app) {
@@ -366,7 +408,9 @@ final class WeekRules {
 
   private void demand(App app, boolean isCritical, long sinceMillis, long waitMillis) {
     String rule = isCritical ? "not critical" : "no alert";
-    long lateMillis = cluster.nowMillis - sinceMillis - waitMillis;
+    long delayMillis = delayedMillis > sinceMillis ? 15_000 : 0;
+    long lateMillis =
+        cluster.nowMillis - Math.max(sinceMillis, sightMillis) - waitMillis - delayMillis;
     require(lateMillis <= 0 || isTold(paged, app.subject(), isCritical), rule, app.subject());
     require(
         lateMillis <= CHAT_MILLIS || isTold(chatted, app.subject(), isCritical),

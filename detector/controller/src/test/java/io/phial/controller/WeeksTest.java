@@ -30,7 +30,7 @@ class WeeksTest {
     }
     System.out.println("the weeks had " + counts);
     assertThat(findings).isEmpty();
-    assertThat(counts).containsKeys("planned", "alerts", "critical");
+    assertThat(counts).containsKeys("planned", "alerts", "critical", "SILENT", "REFUSED", "blind");
   }
 
   @Test
