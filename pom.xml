@@ -85,7 +85,7 @@
     <logback.version>1.6.10</logback.version>
     <uplot.version>1.6.30</uplot.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <fabric8.version>8.0.0</fabric8.version>
+    <jackson3.version>3.3.1</jackson3.version>
 
     <junit.version>6.1.3</junit.version>
     <!-- 1.10 writes text into the log that has nothing to do with the tests. -->

@@ -34,7 +34,10 @@ final class Blindness {
   private long blindMillis;
   private long totalMillis;
 
-  /** Kubernetes gets as long as its outage lasted. A new controller knows of none, so it assumes one. */
+  /**
+   * Kubernetes gets as long as its outage lasted. A new controller knows of none, so it assumes
+   * one.
+   */
   private long catchUpMillis = CATCH_UP_MILLIS_MAX;
 
   private Gap latest = Gap.own("it has only just started");
@@ -52,7 +55,8 @@ final class Blindness {
     totalMillis += blind;
     blindMillis = Math.clamp(blindMillis + blind - (millis - blind), 0, BLIND_MILLIS_MAX);
     boolean isOutage = gap.filter(Gap::isOutage).isPresent();
-    catchUpMillis = Math.clamp(catchUpMillis + (isOutage ? millis : -millis), 0, CATCH_UP_MILLIS_MAX);
+    catchUpMillis =
+        Math.clamp(catchUpMillis + (isOutage ? millis : -millis), 0, CATCH_UP_MILLIS_MAX);
     // The load after an outage is not the cause.
     gap.filter(it -> it.isOutage || !latest.isOutage || catchUpMillis == 0)
         .ifPresent(it -> latest = it);

@@ -1,13 +1,13 @@
 package io.phial.controller;
 
-import java.net.InetSocketAddress;
-import java.util.Optional;
-import io.phial.controller.Blindness.Gap;
 import io.phial.common.Nanos;
+import io.phial.controller.Blindness.Gap;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.PodIds;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -16,7 +16,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs the controller. One thread works and beats, so a controller that hangs is DEAD. The chart
  * sets its variables: {@code PHIAL_URL}, {@code PHIAL_TOKEN_FILE}, {@code PHIAL_CA_FILE}, {@code
- * PHIAL_MACHINE}, {@code PHIAL_WATCH_ALL}, {@code PHIAL_HEALTH_PORT}, and {@code PHIAL_WORKLOAD} for the nodes' own.
+ * PHIAL_MACHINE}, {@code PHIAL_WATCH_ALL}, {@code PHIAL_HEALTH_PORT}, and {@code PHIAL_WORKLOAD}
+ * for the nodes' own.
  */
 public final class ControllerMain {
   private static final Logger LOG = LoggerFactory.getLogger(ControllerMain.class);
@@ -117,7 +118,8 @@ public final class ControllerMain {
       hasWorked = false;
     }
     boolean isBlind = gap.isPresent() || !blindness.isSettled();
-    status = new HealthEndpoints.Status(clock.getAsLong(), isReady, isBlind, blindness.totalMillis());
+    status =
+        new HealthEndpoints.Status(clock.getAsLong(), isReady, isBlind, blindness.totalMillis());
     return gap.map(Gap::cause).orElse("");
   }
 

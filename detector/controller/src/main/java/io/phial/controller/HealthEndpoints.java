@@ -73,9 +73,7 @@ final class HealthEndpoints {
             "Time in which it could not judge. Each start adds a minute.",
             now.blindMillis / 1_000.0)
         + byKind(
-            "lists_total",
-            "Times it began to load all objects of a kind.",
-            one -> one.lists.get())
+            "lists_total", "Times it began to load all objects of a kind.", one -> one.lists.get())
         + byKind("objects", "Kubernetes objects that it follows.", one -> one.cache.size())
         + byKind(
             "refusals_total",

@@ -6,6 +6,7 @@ import io.phial.client.access.TlsContexts;
 import io.phial.common.DurationText;
 import io.phial.common.Nanos;
 import io.phial.common.SavedText;
+import io.phial.core.health.Health;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.PodIds;
 import java.io.IOException;
@@ -18,13 +19,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Calls the nodes over HTTP. Not thread-safe. */
 final class HttpPhialApi implements PhialApi {
@@ -36,6 +40,12 @@ final class HttpPhialApi implements PhialApi {
 
   /** A namespace that fills a whole page gets no second one, so it hides no other. */
   private static final int PAGES_MAX = 50;
+
+  private static final Set<String> UNRELIABLE =
+      Stream.of(Health.values())
+          .filter(health -> health.isFailing() && health.isLive())
+          .map(Health::name)
+          .collect(Collectors.toUnmodifiableSet());
 
   private final String url;
   private final String tokenFile;
@@ -108,7 +118,8 @@ final class HttpPhialApi implements PhialApi {
                   new DeadPod(
                       row.text("/id"),
                       !row.text("/evidence").equals("REPORTED"),
-                      row.text("/reason").contains(PodIds.NOT_WATCHED), row.text("/reason"))));
+                      row.text("/reason").contains(PodIds.NOT_WATCHED),
+                      row.text("/reason"))));
       if (rows.size() < PAGE) {
         break;
       }
@@ -119,6 +130,24 @@ final class HttpPhialApi implements PhialApi {
       query.put("after", isFlood ? namespace + "0" : last);
     }
     return pods;
+  }
+
+  @Override
+  public Set<String> unreliablePods(String group) throws IOException {
+    Set<String> ids = new HashSet<>();
+    Map<String, String> query =
+        new TreeMap<>(Map.of("prefix", group + "/", "limit", Integer.toString(PAGE)));
+    for (int page = 0; page < PAGES_MAX; page++) {
+      List<JsonView> rows = JsonView.parse(send("GET", "clients", query, "")).list("/clients");
+      rows.stream()
+          .filter(row -> UNRELIABLE.contains(row.text("/health")))
+          .forEach(row -> ids.add(row.text("/id")));
+      if (rows.size() < PAGE) {
+        break;
+      }
+      query.put("after", rows.getLast().text("/id"));
+    }
+    return ids;
   }
 
   @Override

@@ -87,7 +87,8 @@ final class KubernetesWatch implements AutoCloseable {
     workloads.forEach(cache -> values(cache).forEach(all::add));
     for (Entry<Job> run : runs) {
       if (!hasLostItsNamespace(run, spaces)) {
-        all.add(run.deletedMillis() == 0 ? run.value() : run.value().deletedAt(run.deletedMillis()));
+        all.add(
+            run.deletedMillis() == 0 ? run.value() : run.value().deletedAt(run.deletedMillis()));
       }
     }
     return new KubernetesSnapshot(

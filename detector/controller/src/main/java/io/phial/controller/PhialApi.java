@@ -3,6 +3,7 @@ package io.phial.controller;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** The nodes' API. All calls block, and throw {@link IOException} if they may be repeated. */
 interface PhialApi {
@@ -40,6 +41,9 @@ interface PhialApi {
   record DeadPod(String id, boolean isSilent, boolean isUnwatched, String reason) {}
 
   List<DeadPod> deadPods() throws IOException;
+
+  /** Returns the ids of a group's members that keep failing or restarting, but count as live. */
+  Set<String> unreliablePods(String group) throws IOException;
 
   void expect(String id, Map<String, String> options) throws IOException;
 

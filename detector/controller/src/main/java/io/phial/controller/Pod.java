@@ -226,7 +226,8 @@ record Pod(
         && unreadyMillis <= crash.atMillis + FIRST_STATUS_MILLIS
         && Stream.of("/state", "/lastState")
             .filter(state -> container.has(state + "/terminated"))
-            .anyMatch(state -> container.millis(state + "/terminated/finishedAt") == crash.atMillis);
+            .anyMatch(
+                state -> container.millis(state + "/terminated/finishedAt") == crash.atMillis);
   }
 
   private static String named(JsonView container, String pod) {

@@ -371,6 +371,9 @@ final class Reconciler {
               .filter(one ->
                   !one.name().isAlias() && one.kind() != first.kind() && !group.contains(one))
               .toList();
+      if (services.needsUnreliablePods(first, before, nowMillis)) {
+        services.onUnreliablePods(first, nodesFor(id).unreliablePods(id), nowMillis);
+      }
       expect(id, services.options(id, group, namesakes, cluster, before, nowMillis));
     }
   }

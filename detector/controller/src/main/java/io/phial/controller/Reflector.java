@@ -55,7 +55,8 @@ final class Reflector<T> implements Runnable {
     if (last != null) {
       return Optional.of(Gap.outage(cause(last)));
     } else if (version.isEmpty()) {
-      return Optional.of(Gap.own("it is loading the " + plural + " from the Kubernetes API server"));
+      return Optional.of(
+          Gap.own("it is loading the " + plural + " from the Kubernetes API server"));
     }
     // This leaves the time to replace a silent watch.
     return System.nanoTime() - heardNanos > api.timeout().toNanos() * 3 / 2

@@ -33,6 +33,7 @@ final class ServiceRules {
 
   private static final long EJECTION_MILLIS = 10_000;
   private static final long HUNG_MILLIS = 5_000;
+  private static final long UNRELIABLE_MILLIS = 10_000;
 
   /** A little less than the nodes wait before they tell of a group below its minimum. */
   private static final long DOWN_MILLIS = 10_000;
@@ -150,6 +151,11 @@ final class ServiceRules {
 
   private record Report(String reason, long sinceMillis) {}
 
+  private record Unreliable(Set<String> ids, long atMillis) {}
+
+  /** By the key of a group's first workload. See {@link #needsUnreliablePods}. */
+  private final Map<String, Unreliable> unreliable = new HashMap<>();
+
   /** By the key of a group's first workload. */
   private final Map<String, OutageHistory> histories = new HashMap<>();
 
@@ -235,10 +241,13 @@ final class ServiceRules {
     // The machine stays the cause while other pods take the places of those that it ran.
     machine = first(machine, (ready < wanted && fault.isEmpty()) ? machineBefore : "");
     boolean isDown = isLate && ready + coming < min;
+    Unreliable known = unreliable.get(services.get(0).name().key());
+    Set<String> sick = known == null ? Set.of() : known.ids;
     long working =
         all.stream()
             .filter(pod -> pod.isReady() && !deadSinceMillis.containsKey(keyOf(pod)))
             .filter(pod -> !(pod.hasSidecar() && silent.contains(keyOf(pod))))
+            .filter(pod -> sick.isEmpty() || !sick.contains(id + "/" + PodIds.name(id, pod.name())))
             .count();
     boolean isPlain = id.equals(services.get(0).name().id());
     if (!isPlain && working + coming < min) {
@@ -249,7 +258,7 @@ final class ServiceRules {
     }
     boolean hasSidecars = hasSidecars(services, namesakes, isPlain, cluster);
     // A sidecar's check may pass in a pod that gets no traffic, as when its kubelet has stopped.
-    boolean isShort = working < min && !first(fault, machine).isEmpty();
+    boolean isShort = working < min && !(first(fault, machine).isEmpty() && sick.isEmpty());
     Annotations annotations = services.get(0).name().annotations();
     Map<String, String> options = new TreeMap<>(annotations.notes());
     options.put("min", Integer.toString(min));
@@ -265,6 +274,25 @@ final class ServiceRules {
     options.put("replace-within", DurationText.exact((waitMillis / 1_000) * Nanos.SECOND));
     options.values().removeIf(String::isEmpty);
     return options;
+  }
+
+  /**
+   * Returns whether it is time to ask which pods keep failing. The nodes match those with the
+   * unready ones by two short lists, so in a larger group the controller must do that.
+   */
+  boolean needsUnreliablePods(Workload first, Map<String, String> stored, long nowMillis) {
+    int unready = stored.getOrDefault("unready", "").split(",", -1).length;
+    int ready = Integer.parseInt(stored.getOrDefault("ready", "0"));
+    if (!stored.containsKey("unready") || ready == 0 || ready + unready <= PodIds.TAGS_MAX) {
+      unreliable.remove(first.name().key());
+      return false;
+    }
+    Unreliable known = unreliable.get(first.name().key());
+    return known == null || Math.abs(nowMillis - known.atMillis) >= UNRELIABLE_MILLIS;
+  }
+
+  void onUnreliablePods(Workload first, Set<String> ids, long nowMillis) {
+    unreliable.put(first.name().key(), new Unreliable(ids, nowMillis));
   }
 
   private static String unreadyTags(
@@ -464,7 +492,8 @@ final class ServiceRules {
   }
 
   /** Takes all pods whose sidecars report that they are DEAD, are silent, or cannot watch them. */
-  void onDead(Map<Pod, String> pods, List<Pod> silentPods, List<Pod> unwatchedPods, long nowMillis) {
+  void onDead(
+      Map<Pod, String> pods, List<Pod> silentPods, List<Pod> unwatchedPods, long nowMillis) {
     Map<List<String>, Long> before = deadSinceMillis;
     deadSinceMillis =
         pods.keySet().stream()
@@ -502,7 +531,8 @@ final class ServiceRules {
     return deadFor(EJECTION_MILLIS, pods.stream().filter(Pod::mayBeEjected), nowMillis)
         .map(pod -> {
           boolean isShared =
-              pods.stream().noneMatch(it -> it.isReady() && !deadSinceMillis.containsKey(keyOf(it)));
+              pods.stream()
+                  .noneMatch(it -> it.isReady() && !deadSinceMillis.containsKey(keyOf(it)));
           return first(fault, failedChecks(pod))
               + (isShared
                   ? "; not ejected, because no pod is well"
@@ -545,6 +575,7 @@ final class ServiceRules {
   void retain(Set<String> keys) {
     shortSinceMillis.keySet().retainAll(keys);
     histories.keySet().retainAll(keys);
+    unreliable.keySet().retainAll(keys);
   }
 
   private static boolean isSwitchedOff(

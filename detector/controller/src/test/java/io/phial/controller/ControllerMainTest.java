@@ -32,6 +32,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ControllerMainTest {
   private static final InetSocketAddress ANY_PORT =
       new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+  private static final String CLIENTS =
+      """
+      {"clients": [{"id": "a", "health": "WELL"}, {"id": "b", "health": "KEEPS_FAILING"},
+                   {"id": "c", "health": "RESTARTING"}, {"id": "d", "health": "DEAD"}]}
+      """;
 
   private final List<String> beats = new CopyOnWriteArrayList<>();
   private final AtomicLong seconds = new AtomicLong();
@@ -125,6 +130,12 @@ class ControllerMainTest {
                 .toList());
   }
 
+  @Test
+  void shouldAskTheNodesForThePodsThatFailButCountAsLive() throws IOException {
+    assertThat(new HttpPhialApi(url(nodes), "", "").unreliablePods("shop/web"))
+        .containsOnly("b", "c");
+  }
+
   private void refuse(int status) throws InterruptedException {
     kubernetes.answerToAll = FakeApiServer.answer(status, "", "{\"message\": \"forbidden\"}");
     watch.start();
@@ -142,8 +153,10 @@ class ControllerMainTest {
         if (exchange.getRequestURI().getPath().endsWith("/beat")) {
           beats.add(exchange.getRequestMethod() + " " + exchange.getRequestURI().getQuery());
         }
-        exchange.sendResponseHeaders(200, 2);
-        exchange.getResponseBody().write("{}".getBytes(UTF_8));
+        String query = String.valueOf(exchange.getRequestURI().getQuery());
+        byte[] body = (query.contains("prefix=shop/web/") ? CLIENTS : "{}").getBytes(UTF_8);
+        exchange.sendResponseHeaders(200, body.length);
+        exchange.getResponseBody().write(body);
       }
     }
   }

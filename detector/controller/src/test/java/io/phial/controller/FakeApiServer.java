@@ -24,7 +24,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Answers lists and watches on a socket. Like a server without a watch cache, it sends no bookmarks. */
+/**
+ * Answers lists and watches on a socket. Like a server without a watch cache, it sends no
+ * bookmarks.
+ */
 final class FakeApiServer implements AutoCloseable {
   private static final int TEXT = 0x81;
   private static final int PING = 0x89;

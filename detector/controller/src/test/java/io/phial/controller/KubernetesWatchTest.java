@@ -27,7 +27,8 @@ class KubernetesWatchTest {
       {"metadata": {"name": "%s", "resourceVersion": "2", "managedFields": [{"fieldsV1": %s}]},
        "spec": {"volumes": [{"emptyDir": {}, "flexVolume": {"options": {"%s": ""}}}]}}\
       """
-          .formatted("odd", "{\"f:a\":".repeat(9_000) + "{}" + "}".repeat(9_000), "k".repeat(60_000));
+          .formatted(
+              "odd", "{\"f:a\":".repeat(9_000) + "{}" + "}".repeat(9_000), "k".repeat(60_000));
 
   private final FakeApiServer server = new FakeApiServer();
   private KubernetesWatch watch = new KubernetesWatch(server.client(LONG), true);
@@ -108,7 +109,12 @@ class KubernetesWatchTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"429, Retry-After: 0, 11", "503, Retry-After: 0, 11", "503, '', 1", "403, Retry-After: 0, 1"})
+  @CsvSource({
+    "429, Retry-After: 0, 11",
+    "503, Retry-After: 0, 11",
+    "503, '', 1",
+    "403, Retry-After: 0, 1"
+  })
   void shouldRetryAsClientGoDoes(int code, String header, int requests) throws IOException {
     server.answers.addAll(Collections.nCopies(20, answer(code, header, "{\"message\": \"no\"}")));
     KubernetesApi api = server.client(LONG);

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -36,6 +37,7 @@ class ReconcilerTest implements PhialApi {
   private final List<String> reports = new ArrayList<>();
   private final List<String> dead = new ArrayList<>();
   private Reconciler reconciler = new Reconciler(this, "");
+  private Set<String> unreliable = Set.of();
   private boolean isSettled = true;
   private boolean hasTime = true;
   private long nowMillis = MIDNIGHT;
@@ -799,6 +801,22 @@ class ReconcilerTest implements PhialApi {
     assertThat(web()).containsEntry("live", "1");
   }
 
+  @ParameterizedTest
+  @CsvSource({"p0, 1", "p2,"})
+  void shouldLackAPodThatKeepsFailingOnceWhenTooManyAreUnreadyToList(String sick, String live)
+      throws IOException {
+    deployment("phial.io/min: '2'", PodIds.TAGS_MAX + 2);
+    for (int i = 0; i < PodIds.TAGS_MAX + 2; i++) {
+      podWithSidecar("p" + i, "ReplicaSet", i < 2 ? READY : "phase: Running");
+    }
+    unreliable = Set.of("shop/web/" + sick);
+    pass(20);
+    assertThat(web().get("live")).isEqualTo(live);
+    unreliable = Set.of();
+    pass(20);
+    assertThat(web()).doesNotContainKey("live");
+  }
+
   @Test
   void shouldRaiseTheMinimumOnlyAsPodsArriveAfterAScaleUpFromZero() throws IOException {
     deployment(WATCH, 8);
@@ -926,7 +944,14 @@ class ReconcilerTest implements PhialApi {
 
   @Override
   public List<DeadPod> deadPods() {
-    return dead.stream().map(id -> new DeadPod(id, isSilent, isUnwatched, "reported a failure: status 503")).toList();
+    return dead.stream()
+        .map(id -> new DeadPod(id, isSilent, isUnwatched, "reported a failure: status 503"))
+        .toList();
+  }
+
+  @Override
+  public Set<String> unreliablePods(String group) {
+    return unreliable;
   }
 
   @Override

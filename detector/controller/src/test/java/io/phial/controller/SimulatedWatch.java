@@ -39,7 +39,8 @@ final class SimulatedWatch {
   void plan(long fromMillis) {
     long atMillis = fromMillis + random.nextLong(8 * MINUTE);
     long awayMillis = random.nextLong(10_000, 5 * MINUTE);
-    List<String> kinds = List.of("silent", "silent and away", "refusals", "refused for long", "", "");
+    List<String> kinds =
+        List.of("silent", "silent and away", "refusals", "refused for long", "", "");
     switch (kinds.get(random.nextInt(kinds.size()))) {
       case "silent" -> add(State.SILENT, atMillis, SILENCE_MILLIS);
       case "silent and away" -> {

@@ -114,7 +114,8 @@ final class Week implements PhialApi {
       long stepMillis = nowMillis - cluster.changedMillis < 30_000 ? 1_000 : 10_000;
       long nextMillis = Math.min(cluster.nextEventMillis(), watch.nextChangeMillis(nowMillis));
       cluster.advanceTo(
-          Math.max(nowMillis + 1_000, Math.min(isCalm ? NEVER : nowMillis + stepMillis, nextMillis)));
+          Math.max(
+              nowMillis + 1_000, Math.min(isCalm ? NEVER : nowMillis + stepMillis, nextMillis)));
       blindness.update(watch.gapAt(nowMillis), cluster.nowMillis);
       step(cluster.nowMillis);
     }
@@ -490,6 +491,11 @@ final class Week implements PhialApi {
         .filter(SimulatedCluster::isDead)
         .map(pod -> new DeadPod(pod.id(), pod.isSilent, false, "reported a failure"))
         .toList();
+  }
+
+  @Override
+  public Set<String> unreliablePods(String group) {
+    throw new AssertionError("the nodes can count a small group by themselves");
   }
 
   @Override

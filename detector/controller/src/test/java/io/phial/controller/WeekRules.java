@@ -254,7 +254,10 @@ final class WeekRules {
     if (found != null) {
       found.alerts++;
     } else {
-      require(isOnlySign(alert) || isUnexplained(alert), "an alert without a cause of its own", alert.subject());
+      require(
+          isOnlySign(alert) || isUnexplained(alert),
+          "an alert without a cause of its own",
+          alert.subject());
     }
   }
 
