@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -36,6 +37,7 @@ class ReconcilerTest implements PhialApi {
   private final List<String> reports = new ArrayList<>();
   private final List<String> dead = new ArrayList<>();
   private Reconciler reconciler = new Reconciler(this, "");
+  private Set<String> unreliable = Set.of();
   private boolean isSettled = true;
   private boolean hasTime = true;
   private long nowMillis = MIDNIGHT;
@@ -566,7 +568,44 @@ class ReconcilerTest implements PhialApi {
     assertThat(web()).containsEntry("ready", "1").doesNotContainKey("fault");
     isSilent = false;
     pass(30);
-    assertThat(web().get("fault")).startsWith("not ejected: pod a");
+    String cause = "failed checks: pod a reported a failure: status 503; ";
+    assertThat(web()).containsEntry("fault", cause + "not ejected, because no pod is well");
+    pod("b", READY);
+    pass(2);
+    assertThat(web().get("fault")).startsWith(cause + "pod a is not ejected");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"state", "state: {running: {}}, lastState"})
+  void shouldNameTheExitCodeOfEarlyCrashesThatComeAgainAndAgain(String state) throws IOException {
+    deployment(WATCH, 1);
+    for (int crash = 0; crash < 3; crash++) {
+      pod("a", READY);
+      pass(20);
+      pod("a", crashedNow(state));
+      pass(2);
+    }
+    assertThat(web().get("fault")).endsWith("exit code 3: container app of pod a");
+  }
+
+  @Test
+  void shouldNameTheExitCodeBeforeTheNodesTellOfADeadSidecar() throws IOException {
+    deployment(WATCH, 1);
+    podWithSidecar("a", "ReplicaSet", READY);
+    pass(20);
+    podWithSidecar("a", "ReplicaSet", crashedNow("state"));
+    dead.add("shop/web/a");
+    isSilent = false;
+    pass(8);
+    assertThat(web()).doesNotContainKey("fault");
+    pass(10);
+    assertThat(web()).containsEntry("fault", "exit code 3: container app of pod a");
+  }
+
+  private String crashedNow(String state) {
+    return unreadySinceNow()
+        + ", containerStatuses: [{name: app, %s: {terminated: {exitCode: 3, finishedAt: %s}}}]"
+            .formatted(state, now());
   }
 
   @Test
@@ -762,6 +801,22 @@ class ReconcilerTest implements PhialApi {
     assertThat(web()).containsEntry("live", "1");
   }
 
+  @ParameterizedTest
+  @CsvSource({"p0, 1", "p2,"})
+  void shouldLackAPodThatKeepsFailingOnceWhenTooManyAreUnreadyToList(String sick, String live)
+      throws IOException {
+    deployment("phial.io/min: '2'", PodIds.TAGS_MAX + 2);
+    for (int i = 0; i < PodIds.TAGS_MAX + 2; i++) {
+      podWithSidecar("p" + i, "ReplicaSet", i < 2 ? READY : "phase: Running");
+    }
+    unreliable = Set.of("shop/web/" + sick);
+    pass(20);
+    assertThat(web().get("live")).isEqualTo(live);
+    unreliable = Set.of();
+    pass(20);
+    assertThat(web()).doesNotContainKey("live");
+  }
+
   @Test
   void shouldRaiseTheMinimumOnlyAsPodsArriveAfterAScaleUpFromZero() throws IOException {
     deployment(WATCH, 8);
@@ -889,7 +944,14 @@ class ReconcilerTest implements PhialApi {
 
   @Override
   public List<DeadPod> deadPods() {
-    return dead.stream().map(id -> new DeadPod(id, isSilent, isUnwatched)).toList();
+    return dead.stream()
+        .map(id -> new DeadPod(id, isSilent, isUnwatched, "reported a failure: status 503"))
+        .toList();
+  }
+
+  @Override
+  public Set<String> unreliablePods(String group) {
+    return unreliable;
   }
 
   @Override
