@@ -325,17 +325,17 @@ class ChartTest {
 
   @Test
   void shouldKeepTheNodesApartBesideTheUsersOwnRules() throws IOException {
-    String rules = "/affinity/podAntiAffinity/%sDuringSchedulingIgnoredDuringExecution";
+    String preferred = "/affinity/podAntiAffinity/preferredDuringSchedulingIgnoredDuringExecution";
+    String required = preferred.replace("preferred", "required");
     JsonNode placed = Manifests.of(charts.nodes(charts.read("ci/placement-values.yaml"))).pod();
-    assertThat(placed.at(rules.formatted("preferred")).findValues("matchLabels"))
+    assertThat(placed.at(preferred).findValues("matchLabels"))
         .containsExactly(
             Manifests.parse("a: b"),
             placed.at("/topologySpreadConstraints/0/labelSelector/matchLabels"));
-    assertThat(placed.at(rules.formatted("required"))).isEmpty();
+    assertThat(placed.at(required)).isEmpty();
     assertThat(placed.toString()).contains("PHIAL_NODE_MACHINE");
     JsonNode strict = Manifests.of(charts.nodes("podAntiAffinity: required")).pod();
-    assertThat(strict.at(rules.formatted("required") + "/0/topologyKey").asText())
-        .isEqualTo("kubernetes.io/hostname");
+    assertThat(strict.at(required + "/0/topologyKey").asText()).isEqualTo("kubernetes.io/hostname");
     assertThat(Manifests.of(charts.nodes("podAntiAffinity: none")).pod().toString())
         .doesNotContain("podAntiAffinity", "PHIAL_NODE_MACHINE");
   }

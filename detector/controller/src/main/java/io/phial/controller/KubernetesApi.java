@@ -139,7 +139,9 @@ final class KubernetesApi {
         HttpRequest.newBuilder(URI.create(url + path))
             .timeout(timeout)
             .header("Content-Type", "application/json")
-            .POST(HttpRequest.BodyPublishers.ofString(JsonMapper.shared().writeValueAsString(object)));
+            .POST(
+                HttpRequest.BodyPublishers.ofString(
+                    JsonMapper.shared().writeValueAsString(object)));
     authorization().ifPresent(value -> request.header("Authorization", value));
     HttpResponse<String> answer = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
     if (answer.statusCode() / 100 != 2) {

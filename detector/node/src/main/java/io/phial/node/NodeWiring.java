@@ -5,6 +5,7 @@ import io.phial.core.alert.HealthSurvey;
 import io.phial.core.alert.NodeProblem;
 import io.phial.core.alert.NodeProblem.Cause;
 import io.phial.core.placement.View;
+import io.phial.core.record.ClientRecord;
 import io.phial.core.record.ServiceState;
 import io.phial.core.replication.Row;
 import io.phial.core.report.Message;
@@ -665,6 +666,11 @@ final class NodeWiring {
     @Override
     public long epochMillis() {
       return replicatedStore.epochMillis();
+    }
+
+    @Override
+    public void onRestored(ClientRecord record) {
+      machines.onRestored(record);
     }
 
     @Override

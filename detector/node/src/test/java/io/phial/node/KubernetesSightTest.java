@@ -114,14 +114,6 @@ class KubernetesSightTest {
     until("the problem", () -> phial("members").contains("2 of 2 nodes share the machine m1"));
   }
 
-  @Test
-  void shouldNotCountAnEarlierAgentOfAMachineAsFailing() throws Exception {
-    connect("_machines/old").gone("cut off");
-    NodeFixture.untilLast(NODES.getFirst(), "_machines/old", "DEAD");
-    assertThat(json(NODES.getFirst(), "/v1/clients/_machines%2Fold").path("health").asText())
-        .isEqualTo("LEFT");
-  }
-
   /** Runs the program of {@code helm test}, and returns its last line. */
   private static String check(int replicas, int seconds, boolean passes) throws Exception {
     var node = NODES.getLast().info();

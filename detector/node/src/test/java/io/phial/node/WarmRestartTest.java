@@ -47,6 +47,29 @@ class WarmRestartTest {
   }
 
   @Test
+  void shouldNotWaitForTheAgentsOfMachinesThatAreNoLongerWatched() throws Exception {
+    PhialNode first = node(Map.of());
+    await(first.start());
+    Phial healthy = connect("_machines/healthy", Transport.TCP, Duration.ofSeconds(20), first);
+    Phial off = connect("_machines/off", Transport.TCP, INTERVAL, first);
+    untilLast(first, "_machines/healthy", "ALIVE");
+    untilLast(first, "_machines/off", "ALIVE");
+    off.abandon();
+    untilLast(first, "_machines/off", "DEAD");
+    await(first.stop());
+    healthy.abandon();
+
+    PhialNode second = node(Map.of());
+    await(second.start());
+    try {
+      until("one has left", () -> verdict(second, "_machines%2Fhealthy").equals("LEFT"));
+      until("both have left", () -> verdict(second, "_machines%2Foff").equals("LEFT"));
+    } finally {
+      await(second.stop());
+    }
+  }
+
+  @Test
   void shouldTellLeftDeadAndUnknownApartAfterARestart() throws Exception {
     PhialNode first = node(Map.of());
     await(first.start());

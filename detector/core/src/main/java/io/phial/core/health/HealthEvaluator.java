@@ -54,7 +54,6 @@ public final class HealthEvaluator {
 
   private final Set<String> diedAsMembers = new HashSet<>();
   private ExpectedSet expected = ExpectedSet.NOTHING;
-  private boolean watchesMachines = true;
 
   /**
    * Creates the health of a shard's clients.
@@ -100,8 +99,6 @@ public final class HealthEvaluator {
   private Health ofDead(int row, String id, boolean isLooping, long nowNanos) {
     if (isJob(row)) {
       return hasReportedFailure(id) ? Health.RUN_FAILED : Health.RUN_MISSED;
-    } else if (isFormerMachineAgent(id)) {
-      return Health.LEFT;
     } else if (id.startsWith(ClientIds.MACHINES)
         && shard.silenceNanos(row, nowNanos) < MACHINE_NANOS_MIN) {
       return Health.MACHINE_SILENT;
@@ -116,18 +113,6 @@ public final class HealthEvaluator {
     return isStillThere || (window != null && window.keepsFailing())
         ? Health.CHECKS_FAIL
         : Health.DEAD;
-  }
-
-  /** Its goodbye is lost if it stops together with the nodes, as in an uninstall. */
-  private boolean isFormerMachineAgent(String id) {
-    return !watchesMachines
-        && id.startsWith(ClientIds.MACHINES)
-        && !expected.clients().contains(id);
-  }
-
-  /** Sets whether machines have agents. If not, the silence of an earlier one is no failure. */
-  public void watchMachines(boolean value) {
-    watchesMachines = value;
   }
 
   private Health ofAway(String id, long nowNanos) {
@@ -178,7 +163,6 @@ public final class HealthEvaluator {
         switch (health) {
           case RESTARTING, CRASHED_AGAIN -> crashLoops.describe(id) + "; ";
           case STAYS_AWAY -> "is expected, but has left; ";
-          case LEFT -> client.verdict() == Verdict.DEAD ? "machines are no longer watched; " : "";
           default -> "";
         };
     return cause

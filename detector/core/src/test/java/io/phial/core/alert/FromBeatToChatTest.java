@@ -465,20 +465,6 @@ class FromBeatToChatTest {
     assertThat(news()).containsExactly("OPENED " + key, "CLOSED " + key);
   }
 
-  @Test
-  void shouldNotMissTheAgentsOfMachinesThatAreNoLongerWatched() {
-    start("_machines/off", "_machines/healthy");
-    pass(30);
-    beating.remove("_machines/off");
-    pass(60);
-    assertThat(news()).containsExactly("OPENED client:_machines/off");
-    health.watchMachines(false);
-    beating.clear();
-    pass(600);
-    assertThat(news())
-        .containsExactly("OPENED client:_machines/off", "CLOSED client:_machines/off");
-  }
-
   /** A pod's successor may be ready a moment before its sidecar is counted. */
   @ParameterizedTest
   @ValueSource(strings = {"the controller is late", "another node evaluates"})

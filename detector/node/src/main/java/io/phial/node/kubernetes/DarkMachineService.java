@@ -7,7 +7,9 @@ import io.phial.Verdict;
 import io.phial.core.alert.AlertTable.Condition;
 import io.phial.core.kubernetes.DarkMachineRules;
 import io.phial.core.kubernetes.DarkMachineRules.KubeletReachability;
+import io.phial.core.record.ClientRecord;
 import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
 import io.phial.node.alert.HealthSurveyCollector;
 import io.phial.node.api.ClientJson;
 import io.phial.node.api.ClientsQuery;
@@ -40,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the {@link DarkMachineController} on threads of its own, and shows which machines it could
- * not protect. Does nothing unless {@code machines.account} is set. Thread-safe.
+ * not protect. It watches only if {@code machines.account} is set. Thread-safe.
  */
 public final class DarkMachineService implements HealthSurveyCollector.Machines {
   private static final String PROBE = "machine-probe";
@@ -108,6 +110,20 @@ public final class DarkMachineService implements HealthSurveyCollector.Machines 
     bus.listen(DECISION, body -> onDecision(Json.decode(body.getBytes(), Decision.class)));
     repeat(this::refresh, REFRESH_MILLIS, "cannot list the Kubernetes nodes");
     repeat(this::tick, TICK_MILLIS, "cannot look for lost machines");
+  }
+
+  /**
+   * Says goodbye for a machine's agent if machines are no longer watched. Its own goodbye is lost
+   * if it stops together with the nodes, as in an uninstall.
+   */
+  public void onRestored(ClientRecord record) {
+    String id = record.spec().id();
+    if (id.startsWith(MACHINES)
+        && record.verdict() != Verdict.LEFT
+        && config.auth().machineAccount().isEmpty()) {
+      var goodbye = new Report.Goodbye(new Sender.Named(id), "machines are no longer watched");
+      var _ = reports.request(goodbye);
+    }
   }
 
   /** Stops, also in the middle of an action. */

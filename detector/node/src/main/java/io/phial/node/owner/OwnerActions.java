@@ -380,6 +380,7 @@ final class OwnerActions implements Owner.Actions {
     String id = record.spec().id();
     lastVerdicts.put(id, record.last());
     loop.health().onRestored(record, outputs.epochMillis(), loop.nowNanos());
+    outputs.onRestored(record);
     charge(record.spec());
     if (record.spec().isJob() && (record.log().length > 0 || payloads.of(id) != null)) {
       long ageMillis = Math.max(0, outputs.epochMillis() - record.lastSeenEpochMillis());

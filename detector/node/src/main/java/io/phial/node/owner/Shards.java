@@ -11,6 +11,7 @@ import io.phial.core.health.HealthEvaluator;
 import io.phial.core.overload.AdmissionControl;
 import io.phial.core.owner.Owner;
 import io.phial.core.placement.Slots;
+import io.phial.core.record.ClientRecord;
 import io.phial.core.record.ServiceState;
 import io.phial.core.replication.Row;
 import io.phial.core.report.Message;
@@ -66,6 +67,9 @@ public final class Shards {
 
     /** Saves the state of a service, and publishes its verdict in the same row. */
     List<Row> save(ServiceState state, @Nullable VerdictEvent event, boolean isPartial);
+
+    /** Notes that a shard has loaded a saved client. */
+    default void onRestored(ClientRecord record) {}
 
     /** Returns the saved clients. */
     ClientStore store();
@@ -126,7 +130,6 @@ public final class Shards {
       shard.gauges().watchLoad(config.clients().busyMax());
       shard.shard().blind().shareCounts(services);
       shard.owner().checkpointEvery(config.get(Settings.CLUSTER_CHECKPOINT).toNanos());
-      shard.health().watchMachines(!config.auth().machineAccount().isEmpty());
       shards.add(shard);
     }
     meter(meters);
