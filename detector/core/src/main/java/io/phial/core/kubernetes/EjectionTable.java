@@ -61,8 +61,8 @@ public final class EjectionTable {
               : "it keeps failing between good checks";
     }
     Status before = of(request.id());
-    boolean goesOn = before != null && before.state.equals(state);
-    return new Status(state, goesOn ? before.since : epochMillis, reason);
+    long since = (before != null && before.state.equals(state)) ? before.since : epochMillis;
+    return new Status(state, since, reason);
   }
 
   /** Takes a status, unless the table is full. Returns whether the pod's state has changed. */
