@@ -123,13 +123,17 @@ secrets:
     key: password        # the entry with the password; empty for none
     caKey: ""            # the entry with the certificates to trust, such as ca.crt
 
-# Adds the agent to pods with an annotation such as phial.io/inject: "true", if the cluster has MutatingAdmissionPolicies.
+# A webhook that adds the agent to new pods, if they or their namespace have an annotation such as phial.io/inject: "true".
 # Give a second release other namespaces. The annotation phial.io/inject: "false" leaves a pod alone.
 inject:
   enabled: true
-  apiVersion: ""     # v1 or v1beta1; when empty, Helm asks the cluster, which `helm template` cannot
+  replicas: 2        # of the injector, which serves the webhook
+  injectorResources:
+    requests: {cpu: 50m, memory: 128Mi}
+    limits: {memory: 256Mi}
   resources: {}      # of the sidecar; the library chart's when empty
   securityContext: {} # of the sidecar; when empty it is restricted, and runs as the pod's user
+  # The API server calls the injector for each new pod of these namespaces.
   namespaceSelector:
     matchExpressions: [{key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system]}]
 

@@ -18,7 +18,12 @@ phial:
   http: 8080/
   # A program that has not answered after this time is DEAD. The default is 2m.
   startLimit: ""
-  # true takes a sick pod out of its Service. The sidecar then has the only readiness probe.
+  # true takes a sick pod out of its Service sooner than its readiness probe would.
   eject: false
+  # The program's probe, with a number as its port. With eject, it goes through the sidecar.
+  readinessProbe:
+    httpGet: {path: /, port: 8080}
+  # That of the Deployment.
+  minReadySeconds: 0
   # To detect an exit immediately, the agent needs both shareProcessNamespace and the process name.
   process: nginx

@@ -38,9 +38,15 @@ data: {{ dict $given.key (b64enc $given.value) | toJson }}
   {{- end }}
 {{- end }}
 
+{{- $injector := dict }}
+{{- if .Values.inject.enabled }}
+  {{- $injector = dict "secret" (print $fullname "-injector-tls") "host" (printf "%s-injector.%s.svc" $fullname .Release.Namespace) }}
+  {{- $readable = append $readable $injector.secret }}
+{{- end }}
+
 {{- if $readable }}
 {{- $name := print $fullname "-keys" }}
-{{- $plan := dict "name" $fullname "namespace" .Release.Namespace "entries" $entries "tlsSecret" $tls "hosts" $hosts }}
+{{- $plan := dict "name" $fullname "namespace" .Release.Namespace "entries" $entries "tlsSecret" $tls "hosts" $hosts "injector" $injector }}
 {{- $labels := set (include "phial.labels" . | fromYaml) "app.kubernetes.io/component" "keys" }}
 {{- $hook := dict "helm.sh/hook" "pre-install,pre-upgrade" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
 {{- $metadata := dict "name" $name "namespace" .Release.Namespace "labels" $labels "annotations" $hook | toYaml | nindent 2 }}
@@ -55,7 +61,7 @@ kind: Role
 metadata: {{- $metadata }}
 rules:
   - {apiGroups: [""], resources: [secrets], verbs: [get], resourceNames: {{ toJson $readable }}}
-  {{- if or $entries $hosts }}
+  {{- if or $entries $hosts $injector }}
   # Kubernetes cannot limit "create" to names.
   - {apiGroups: [""], resources: [secrets], verbs: [create]}
   {{- end }}

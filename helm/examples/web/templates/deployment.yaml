@@ -5,6 +5,7 @@ metadata:
   labels: {app.kubernetes.io/name: web, app.kubernetes.io/instance: {{ .Release.Name }}}
 spec:
   replicas: {{ .Values.replicas }}
+  minReadySeconds: {{ .Values.phial.minReadySeconds }}
   selector:
     matchLabels: {app.kubernetes.io/name: web, app.kubernetes.io/instance: {{ .Release.Name }}}
   template:
@@ -31,6 +32,7 @@ spec:
             {{- include "phial.agent.env" (dict "agent" .Values.phial) | nindent 12 }}
           ports:
             - {name: http, containerPort: {{ .Values.port }}}
+          readinessProbe: {{- include "phial.agent.probe" (dict "agent" .Values.phial) | nindent 12 }}
           lifecycle: {{- include "phial.agent.lifecycle" . | nindent 12 }}
           securityContext:
             allowPrivilegeEscalation: false

@@ -4,5 +4,6 @@ description: "Templates that add the Phial agent, a native sidecar, to the pods 
 type: library
 version: 0.3.0
 appVersion: "0.3.0"
+kubeVersion: ">=1.30.0-0"   # sidecars, and preStop hooks that sleep
 annotations:
   artifacthub.io/license: Apache-2.0

@@ -1,5 +1,5 @@
 {{/*
-The agent as a native sidecar: an init container that keeps running (Kubernetes 1.29 and later). Put it first among the
+The agent as a native sidecar: an init container that keeps running. Put it first among the
 initContainers of your pod:
 
   initContainers:
@@ -11,11 +11,14 @@ Your program's container needs a preStop hook that delays shutdown briefly. Use 
 All hooks in a pod start together, and the agent's hook must announce the shutdown before your program exits.
 
 The agent has no probes, because a sidecar that is unready or restarting takes the whole pod out of service. Only with
-`eject: true` it has a readiness probe, which replaces that of your container. The template rejects unknown settings. The phial chart builds its admission policy from these templates too.
+`eject: true` it has some. Then put your container's probe into the setting `readinessProbe`, and give the container
+phial.agent.probe instead. Set `minReadySeconds` to that of your workload.
+
+The template rejects unknown settings. The phial chart hands these templates to its injector too.
 */}}
 {{- define "phial.agent" -}}
 {{- $options := include "phial.agent.options" . | splitList " " | concat (list "group") -}}
-{{- $known := concat $options (list "image" "pullPolicy" "nodes" "resources" "securityContext" "ca" "tokenSecret") -}}
+{{- $known := concat $options (list "image" "pullPolicy" "nodes" "resources" "securityContext" "ca" "tokenSecret" "readinessProbe" "minReadySeconds") -}}
 {{- range $key, $ := .agent -}}
 {{- if not (has $key $known) -}}
 {{- fail (printf "phial.agent: unknown setting %q; valid settings: %s" $key (join ", " $known)) -}}
@@ -65,14 +68,31 @@ The agent has no probes, because a sidecar that is unready or restarting takes t
       valueFrom: {fieldRef: {fieldPath: "metadata.labels['pod-template-hash']"}}
     - name: KUBERNETES_JOB_NAME
       valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/job-name']"}}
+    {{- $variables := dict }}
     {{- range $key := $options }}
-    {{- with get $agent $key | quote | trimPrefix `""` }}
-    - name: PHIAL_AGENT_{{ snakecase $key | upper }}
-      value: {{ . }}
+    {{- $_ := set $variables (print "PHIAL_AGENT_" (snakecase $key | upper)) (get $agent $key) }}
+    {{- end }}
+    {{- with $agent.readinessProbe }}
+    {{- $text := include "phial.agent.probeText" . }}
+    {{- if not (or $agent.http $agent.tcp) }}
+    {{- $_ := set $variables "POD_PROBE" $text }}
+    {{- end }}
+    {{- if $ejects }}
+    {{- $_ := set $variables "POD_READINESS" (printf "%d %d %s" (default 3 .failureThreshold | int) (default 1 .successThreshold | int) $text) }}
+    {{- end }}
+    {{- end }}
+    {{- if $ejects }}
+    {{- $_ := set $variables "POD_MIN_READY_SECONDS" (get $agent "minReadySeconds") }}
+    {{- end }}
+    {{- range $name, $value := $variables }}
+    {{- with quote $value | trimPrefix `""` }}
+    - name: {{ $name }}
+      {{- /* Kubernetes would expand $(NAME) and $$. */}}
+      value: {{ replace "$" "$$" . }}
     {{- end }}
     {{- end }}
   {{- if $ejects }}
-  readinessProbe: {{- include "phial.agent.readinessProbe" (int $agent.healthPort) | nindent 4 }}
+  {{- include "phial.agent.ownProbes" (int $agent.healthPort) | nindent 2 }}
   {{- end }}
   lifecycle:
     preStop:
@@ -108,12 +128,42 @@ The agent has no probes, because a sidecar that is unready or restarting takes t
 http tcp process workload profile zone interval timeout failures refused startLimit exitWait payload port poll eject peerPort healthPort
 {{- end -}}
 
-{{/* Takes the health port. One answer decides, but a sidecar on a busy Kubernetes node gets time for it. */}}
-{{- define "phial.agent.readinessProbe" -}}
-httpGet: {path: /readyz, port: {{ toJson . }}}
-periodSeconds: 1
-timeoutSeconds: 5
-failureThreshold: 1
+{{/*
+The sidecar's probes, for a health port. The program starts once the sidecar listens, so that its first probe gets an answer.
+One answer decides on readiness, but a sidecar on a busy Kubernetes node gets time for it.
+*/}}
+{{- define "phial.agent.ownProbes" -}}
+startupProbe: {httpGet: {path: /livez, port: {{ . }}}, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 300}
+readinessProbe: {httpGet: {path: /readyz, port: {{ . }}}, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 1}
+{{- end -}}
+
+{{/* For a health port: the handler of a probe that goes through the sidecar, and the seconds that its timeout gains. */}}
+{{- define "phial.agent.route" -}}
+httpGet: {path: /probe, port: {{ . }}}
+timeoutSeconds: 4
+{{- end -}}
+
+{{/* For your container's readinessProbe: the setting of that name. With `eject`, it goes through the sidecar. */}}
+{{- define "phial.agent.probe" -}}
+{{- $probe := required "phial.agent.probe: the setting readinessProbe is required" (.agent.readinessProbe | default nil) -}}
+{{- if eq (toString .agent.eject) "true" -}}
+{{- $route := include "phial.agent.route" (default 7172 .agent.healthPort | int) | fromYaml -}}
+{{- $_ := set $route "timeoutSeconds" (add $route.timeoutSeconds (default 1 $probe.timeoutSeconds)) -}}
+{{- $probe = merge $route (omit $probe "httpGet" "tcpSocket" "timeoutSeconds") -}}
+{{- end -}}
+{{ toYaml $probe }}
+{{- end -}}
+
+{{/* A probe as the agent reads it: SCHEME HOST PORT TIMEOUT PATH, and a line for each header. */}}
+{{- define "phial.agent.probeText" -}}
+{{- $call := .httpGet | default .tcpSocket | default dict -}}
+{{- $host := default "" $call.host -}}
+{{- if or (and .httpGet .tcpSocket) (not (regexMatch "^[0-9]+$" (toString $call.port))) (not (has $host (list "" "localhost" "127.0.0.1"))) -}}
+{{- fail "phial.agent: readinessProbe must have either httpGet or tcpSocket, with a number as its port and no other host" -}}
+{{- end -}}
+{{- $scheme := empty .httpGet | ternary "TCP" (default "HTTP" $call.scheme) -}}
+{{- printf "%s %s %d %d %s" $scheme $host (int $call.port) (default 1 .timeoutSeconds | int) (default "" $call.path | replace " " "%20") -}}
+{{- range $call.httpHeaders }}{{ printf "\n%s: %v" .name .value }}{{ end -}}
 {{- end -}}
 
 {{- define "phial.agent.nodes" -}}

@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Makes the nodes' certificate with keytool, because Java has no public API that signs one. */
+/** Makes a server's certificate with keytool, because Java has no public API that signs one. */
 final class CertificateGenerator {
   /** Keytool insists on one. The private directory is what protects the file. */
   private static final String PASSWORD = "temporary";

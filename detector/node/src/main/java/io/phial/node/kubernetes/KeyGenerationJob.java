@@ -93,6 +93,12 @@ public final class KeyGenerationJob {
     if (!plan.getString("tlsSecret").isEmpty()) {
       publishCa(tlsSecret(plan.getString("tlsSecret")));
     }
+    // The injector has a CA of its own, because the nodes' certificate may be the operator's.
+    JsonObject injector = plan.getJsonObject("injector", new JsonObject());
+    if (!injector.isEmpty() && read(injector.getString("secret")) == null) {
+      List<String> hosts = List.of(injector.getString("host"));
+      create(injector.getString("secret"), "kubernetes.io/tls", CertificateGenerator.generate(hosts));
+    }
   }
 
   private String generate(String purpose) throws IOException, GeneralSecurityException {

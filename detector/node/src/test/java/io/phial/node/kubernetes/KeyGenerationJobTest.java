@@ -1,5 +1,6 @@
 package io.phial.node.kubernetes;
 
+import java.util.List;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -82,5 +83,17 @@ class KeyGenerationJobTest {
     assertThat(data("p-ca").getString("ca.crt")).isEqualTo(entry("p-tls", "tls.crt"));
     plan.getJsonArray("hosts").add("new.example");
     assertThatThrownBy(this::run).hasMessageContaining("does not name [new.example]");
+  }
+
+  @Test
+  void shouldGiveTheInjectorOneCertificateEvenWithoutTheNodesTls() throws Exception {
+    plan.put("injector", JsonObject.of("secret", "p-injector-tls", "host", "p-injector.a.svc"));
+    run();
+    writesLeft = 0;
+    run();
+    String certificate = entry("p-injector-tls", "tls.crt");
+    assertThat(CertificateGenerator.missingHosts(certificate, List.of("p-injector.a.svc")))
+        .isEmpty();
+    assertThat(objects).doesNotContainKey("p-ca");
   }
 }
