@@ -1,5 +1,6 @@
 package io.phial.chaos.container;
 
+import java.util.Optional;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
@@ -98,7 +99,10 @@ final class ChartReview {
   private void selectors() {
     expectPods(set.at("/selector/matchLabels"), "StatefulSet");
     for (JsonNode budget : manifests.every("PodDisruptionBudget")) {
-      expectPods(budget.at("/spec/selector/matchLabels"), "budget");
+      JsonNode labels = budget.at("/spec/selector/matchLabels");
+      expect(
+          selects(labels, manifests.template()) || deploymentPods(labels).isPresent(),
+          "budget selects no pods");
     }
     for (JsonNode spread : pod.path("topologySpreadConstraints")) {
       expectPods(spread.at("/labelSelector/matchLabels"), "topology spread");
@@ -112,6 +116,14 @@ final class ChartReview {
               .count();
       expect(found == 1, "ServiceMonitor finds port " + port + " at " + found + " services");
     }
+  }
+
+  /** Returns the pod template of the Deployment that a selector means. */
+  private Optional<JsonNode> deploymentPods(JsonNode labels) {
+    return manifests.every("Deployment").stream()
+        .map(one -> one.at("/spec/template"))
+        .filter(template -> selects(labels, template))
+        .findFirst();
   }
 
   private void expectPods(JsonNode labels, String who) {
@@ -139,6 +151,14 @@ final class ChartReview {
     boolean isGoverned = false;
     for (JsonNode service : manifests.every("Service")) {
       String name = Manifests.name(service);
+      Optional<JsonNode> other = deploymentPods(service.at("/spec/selector"));
+      if (other.isPresent()) {
+        Set<String> offered = names(other.get().at("/spec/containers/0/ports"));
+        expect(
+            offered.containsAll(service.findValuesAsText("targetPort")),
+            "service " + name + " uses an unknown port");
+        continue;
+      }
       expectPods(service.at("/spec/selector"), "service " + name);
       service.at("/spec/ports").forEach(port -> expectPort(port, "targetPort", "service " + name));
       isGoverned |=

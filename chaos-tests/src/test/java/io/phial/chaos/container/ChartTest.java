@@ -258,7 +258,7 @@ class ChartTest {
     Manifests one = Manifests.of(charts.nodes(hook)).withKeys();
     Manifests other = Manifests.of(charts.nodes()).withKeys();
 
-    assertThat(one.every("Secret")).hasSize(7).doesNotContainAnyElementsOf(other.every("Secret"));
+    assertThat(one.every("Secret")).hasSize(8).doesNotContainAnyElementsOf(other.every("Secret"));
     assertThat(one.every("ConfigMap").toString()).doesNotContain("s3cret", "PRIVATE");
     assertThat(one.pod().toString()).contains("jwks").doesNotContain("token-key");
   }
@@ -334,7 +334,7 @@ class ChartTest {
     Manifests all = Manifests.of(rendered);
     assertThat(all.objects())
         .allMatch(one -> one.at("/metadata/labels/team").asText().equals("platform"))
-        .filteredOn(one -> !one.path("kind").asText().matches("Cluster.*|.*Admission.*"))
+        .filteredOn(one -> !one.path("kind").asText().matches("Cluster.*|.*Admission.*|.*Webhook.*"))
         .allMatch(one -> one.path("metadata").has("namespace"));
     assertThat(all.every("ClusterRole").toString()).doesNotContain("secrets", "leases", "\"*\"");
     assertThat(web(CA).pod().toString()).doesNotContain("emptyDir");
@@ -383,21 +383,44 @@ class ChartTest {
   }
 
   @Test
-  void shouldInjectTheSidecarOfTheLibraryWhereThereArePolicies() throws IOException {
-    assertThat(Manifests.of(charts.nodes()).every("MutatingAdmissionPolicy")).isEmpty();
-    assertThat(charts.nodes("inject: {apiVersion: v1, enabled: false}")).doesNotContain("Mutating");
-    Manifests on = Manifests.of(charts.nodes("inject: {apiVersion: v1}"));
-    JsonNode policy = Manifests.named(on.every("MutatingAdmissionPolicy"), "agent.rel-phial.ns");
-    assertThat(policy.at("/spec/failurePolicy").asText()).isEqualTo("Ignore");
-    assertThat(policy.at("/spec/mutations").toString())
-        .contains(web(CA).agent().findValuesAsText("name"))
-        .contains("tls://rel-phial-agents.ns.svc", "phial.io/start-limit")
-        .doesNotContain("cel:");
-    // Otherwise the nodes themselves would get an agent.
-    assertThat(on.template().at("/metadata/annotations").fieldNames())
-        .toIterable()
-        .filteredOn(key -> key.startsWith("phial.io/"))
-        .allMatch(policy.at("/spec/matchConditions").toString()::contains);
+  void shouldHandTheSidecarOfTheLibraryToAnInjectorThatNoPodNeeds() throws IOException {
+    assertThat(charts.nodes("inject: {enabled: false}")).doesNotContain("Mutating", "-injector");
+    Manifests on = Manifests.of(charts.nodes());
+    JsonNode webhook = on.first("MutatingWebhookConfiguration").at("/webhooks/0");
+    assertThat(webhook.path("failurePolicy").asText()).isEqualTo("Ignore");
+    // An upgrade would reset what the injector has put there.
+    assertThat(webhook.path("clientConfig").has("caBundle")).isFalse();
+    assertThat(on.serviceNames("ns")).contains(webhook.at("/clientConfig/service/name").asText());
+    JsonNode files = Manifests.named(on.every("ConfigMap"), "rel-phial-injector").path("data");
+    JsonNode sidecar = Manifests.parse(files.path("sidecar.json").asText());
+    JsonNode agent = web(CA, "phial: {eject: true}").agent();
+    assertThat(sidecar.at("/container/command")).isEqualTo(agent.path("command"));
+    assertThat(sidecar.path("probes").fieldNames()).toIterable().hasSize(2).allMatch(agent::has);
+    assertThat(sidecar.toString()).contains("tls://rel-phial-agents.ns.svc");
+    // By this label, the webhook leaves out Phial's own pods.
+    assertThat(on.template().at("/metadata/labels/helm.sh~1chart").asText()).matches("phial-\\d.*");
+  }
+
+  @Test
+  void shouldRouteTheProbeThroughTheSidecarOnlyForEjection() throws IOException {
+    String probe =
+        "phial: {minReadySeconds: 20, readinessProbe: {periodSeconds: 7, timeoutSeconds: 2,"
+            + " failureThreshold: 5, httpGet: {path: /a b, httpHeaders: [{name: K, value: $(A)}]}}}";
+    assertThat(web(CA, probe).container().at("/readinessProbe/httpGet/port").asInt())
+        .isEqualTo(8080);
+    Manifests web = web(CA, probe, "phial: {eject: true}");
+    assertThat(web.container().path("readinessProbe"))
+        .isEqualTo(
+            Manifests.parse(
+                "{httpGet: {path: /probe, port: 7172}, periodSeconds: 7, timeoutSeconds: 6, failureThreshold: 5}"));
+    JsonNode env = web.agent().path("env");
+    assertThat(Manifests.named(env, "POD_READINESS").path("value").asText())
+        .isEqualTo("5 1 HTTP  8080 2 /a%20b\nK: $$(A)");
+    assertThat(Manifests.named(env, "POD_MIN_READY_SECONDS").path("value").asText())
+        .isEqualTo("20");
+    assertThat(web.agent().at("/startupProbe/httpGet/port").asInt()).isEqualTo(7172);
+    assertThatThrownBy(() -> web(CA, "phial: {readinessProbe: {httpGet: {port: http}}}"))
+        .hasMessageContaining("a number as its port");
   }
 
   @Test

@@ -28,7 +28,6 @@ class SidecarIT {
   @BeforeAll
   void install(@TempDir Path dir) throws Exception {
     cluster = new TestCluster(dir);
-    cluster.assumeInjection();
     cluster.kubectl("label nodes -l !" + ZONE, ZONE + "=phial-test");
     cluster.install(VALUES);
     awaitCa();
@@ -187,8 +186,10 @@ class SidecarIT {
     String paths = "{..readinessProbe.httpGet['path','port']}";
     assertThat(admitted(injected, paths)).isEqualTo("/ready admin");
     String ejected = injected.replace("inject", "eject");
-    assertThat(admitted(ejected, paths)).isEqualTo("/readyz 7173");
-    assertThat(admitted(ejected, values)).contains("POD_READY_SECONDS=7;");
+    assertThat(admitted(ejected, paths).split(" ", -1))
+        .containsExactlyInAnyOrder("/readyz", "7173", "/probe", "7173");
+    assertThat(admitted(ejected, values))
+        .contains("POD_READINESS=3 1 HTTPS  7172 2 /ready\nHost: a;", "POD_MIN_READY_SECONDS=0;");
     // The pod keeps a probe that the sidecar does not repeat, or cannot.
     assertThat(admitted(ejected.replace("'true'", "'true', phial.io/tcp: '81'"), paths))
         .contains("/readyz", "admin");
@@ -210,6 +211,40 @@ class SidecarIT {
     assertServes("bare");
     assertServes("wrong");
     assertThat(awaitClients("own", "ALIVE", 1).get(0).path("port").asInt()).isEqualTo(8080);
+  }
+
+  @Test
+  void shouldGiveTheDefaultsOfANamespaceToItsPods() throws Exception {
+    String probe = "name: app, readinessProbe: {httpGet: {path: /hosts, port: 8080}},";
+    cluster.kubectl("annotate namespace shop phial.io/eject=true phial.io/agent-cpu-limit=2");
+    try {
+      deploy(
+          "Deployment",
+          "all",
+          "minReadySeconds: 3,",
+          template("", "", SERVE).replace("name: app,", probe));
+      JsonNode pod = cluster.get("-n shop pod/" + podOf(awaitClients("all", "ALIVE", 1).get(0)));
+      assertThat(pod.at("/spec/initContainers/0").toString())
+          .contains("\"POD_MIN_READY_SECONDS\",\"value\":\"3\"", "\"cpu\":\"2\"");
+      assertServes(pod.at("/metadata/name").asText());
+    } finally {
+      cluster.kubectl("annotate namespace shop phial.io/eject- phial.io/agent-cpu-limit-");
+    }
+  }
+
+  @Test
+  void shouldAdmitAPodAsItIsWithoutTheInjector() throws Exception {
+    String probe = "name: app, readinessProbe: {tcpSocket: {port: 8080}},";
+    String pod = template("phial.io/eject: 'true'", "", SERVE).replace("name: app,", probe);
+    cluster.kubectl("-n phial scale deployment/phial-injector --replicas 0");
+    try {
+      await("pods without a sidecar", () -> admitted(pod, "{..initContainers}").isEmpty());
+      cluster.apply(pod("alone", pod));
+      cluster.kubectl("-n shop wait --for condition=Ready --timeout 3m pod/alone");
+    } finally {
+      cluster.kubectl("-n phial scale deployment/phial-injector --replicas 2");
+      awaitCa();
+    }
   }
 
   @Test

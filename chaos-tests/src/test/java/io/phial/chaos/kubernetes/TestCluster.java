@@ -2,7 +2,6 @@ package io.phial.chaos.kubernetes;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -131,13 +130,6 @@ final class TestCluster {
       helm("uninstall phial -n phial --ignore-not-found");
       kubectl("delete namespaces,persistentvolumes -l " + LABEL);
     }
-  }
-
-  /** Skips the tests if annotations cannot add a sidecar in this cluster. */
-  void assumeInjection() throws Exception {
-    assumeTrue(
-        kubectl("api-resources").contains("MutatingAdmissionPolicy"),
-        "the cluster has no MutatingAdmissionPolicy");
   }
 
   /** Returns the machines' names in order. The first one must hold the control plane. */

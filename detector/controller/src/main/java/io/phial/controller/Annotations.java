@@ -1,6 +1,7 @@
 package io.phial.controller;
 
-import io.phial.protocol.BeatCodec;
+import io.phial.controller.inject.SidecarAnnotations;
+import io.phial.controller.inject.StartAllowance;
 import io.phial.protocol.BeatLine;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.ProtocolTimes;
@@ -10,31 +11,29 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.stream.LongStream;
 
 /**
  * What a workload asks of Phial. The controller's annotations may be on the workload or on its pod
  * template. A wrong one is left out, and becomes a problem.
  *
  * @param isAsked whether it has any annotation of Phial, or a sidecar
+ * @param refusesSidecar whether its pods opt out of the sidecars of their namespace
  * @param probeMillis how long the probes of its pods wait for their start
  * @param values the valid ones, by their names without {@code phial.io/}
  * @param problems only the first, because a workload can have thousands
  */
 record Annotations(
-    boolean isAsked, long probeMillis, Map<String, String> values, List<String> problems) {
-  private static final String PREFIX = "phial.io/";
+    boolean isAsked, boolean refusesSidecar, long probeMillis, Map<String, String> values, List<String> problems) {
+  private static final String PREFIX = SidecarAnnotations.PREFIX;
 
-  /** A sidecar waits no longer for its program to start. */
-  private static final long PROBE_SECONDS_MAX = BeatCodec.SILENCE_MILLIS_MAX / 1_000;
-
-  /** The chart's admission policy knows these names too. */
+  /** {@link SidecarAnnotations} knows these names too. */
   private static final Map<String, Predicate<String>> OWN =
       Map.of(
           "watch", text -> text.matches("true|false"),
           "min", text -> text.matches("[1-9][0-9]{0,5}"),
           "description", text -> text.matches("\\P{Cntrl}{0,200}"),
           "runbook", text -> text.matches("https?://[!-~&&[^<>|`\"]]{1,492}"),
+          "severity", text -> text.matches("critical|warning|info"),
           "start-limit", Annotations::isTime,
           "grace", Annotations::isTime,
           "max-run", Annotations::isTime);
@@ -60,33 +59,18 @@ record Annotations(
       }
     });
     boolean isAsked = !all.isEmpty() || Pod.agentOf(template).has("/name");
+    SidecarAnnotations sidecar = SidecarAnnotations.ofPod(template.node());
+    problems.addAll(sidecar.unreported(template.node()));
     return new Annotations(
         isAsked,
-        // Init containers start one after the other, and the others together.
-        template.list("/spec/initContainers").stream().mapToLong(Annotations::probeMillis).sum()
-            + template.list("/spec/containers").stream()
-                .mapToLong(Annotations::probeMillis)
-                .reduce(0, Math::max),
+        sidecar.refuses(),
+        1_000 * StartAllowance.seconds(template.node()),
         Map.copyOf(values),
         problems.stream().limit(1).toList());
   }
 
-  /** The defaults are those of Kubernetes. The chart's admission policy has the same rule. */
-  private static long probeMillis(JsonView container) {
-    JsonView probe = container.at("/startupProbe");
-    long startupSeconds =
-        probe.number("/initialDelaySeconds", 0)
-            + (long) probe.number("/periodSeconds", 10) * probe.number("/failureThreshold", 3);
-    long seconds =
-        LongStream.of(
-                container.has("/startupProbe") ? startupSeconds : 0,
-                container.number("/livenessProbe/initialDelaySeconds", 0),
-                container.number("/readinessProbe/initialDelaySeconds", 0))
-            .reduce(0, Math::max);
-    return 1_000 * Math.min(seconds, PROBE_SECONDS_MAX);
-  }
-
-  boolean isWatched(boolean byDefault) {
+  boolean isWatched(KubernetesSnapshot.Namespace namespace) {
+    boolean byDefault = namespace.isWatched() || (namespace.watchesInjected() && !refusesSidecar);
     return (isAsked || byDefault) && !"false".equals(values.get("watch"));
   }
 
@@ -127,7 +111,7 @@ record Annotations(
   /** Returns the options that all kinds of expectations take. */
   Map<String, String> notes() {
     Map<String, String> notes = new TreeMap<>(values);
-    notes.keySet().retainAll(Set.of("description", "runbook"));
+    notes.keySet().retainAll(Set.of("description", "runbook", "severity"));
     return notes;
   }
 }

@@ -88,6 +88,7 @@ final class HttpPhialApi implements PhialApi {
       options.put("min", row.number("/min", 0) == 0 ? "" : row.text("/min"));
       options.put("description", row.text("/description"));
       options.put("runbook", row.text("/runbook"));
+      options.put("severity", row.text("/severity"));
       options.values().removeIf(String::isEmpty);
       all.put(row.text("/id"), options);
     }

@@ -1,5 +1,6 @@
 package io.phial.controller;
 
+import io.phial.controller.inject.SidecarAnnotations;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.PodIds;
 import java.util.List;
@@ -39,14 +40,28 @@ record KubernetesSnapshot(
    *
    * @param isWatched whether its workloads are, unless they say otherwise
    * @param isEnding whether it is being deleted. Its pods go first, which fails their Jobs
+   * @param sidecars the defaults for its pods
+   * @param watchesInjected whether the workloads to which it gives sidecars are watched
    */
-  record Namespace(String name, boolean isWatched, boolean isEnding) {
+  record Namespace(
+      String name,
+      boolean isWatched,
+      boolean isEnding,
+      SidecarAnnotations sidecars,
+      boolean watchesInjected) {
+    Namespace(String name, boolean isWatched, boolean isEnding) {
+      this(name, isWatched, isEnding, SidecarAnnotations.NONE, false);
+    }
+
     static Namespace of(JsonView object, boolean watchesAll) {
       String watch = object.text("/metadata/annotations/phial.io~1watch").strip();
+      SidecarAnnotations sidecars = SidecarAnnotations.ofNamespace(object.node());
       return new Namespace(
           object.text("/metadata/name"),
           watch.isEmpty() ? watchesAll : !watch.equalsIgnoreCase("false"),
-          object.text("/status/phase").equals("Terminating"));
+          object.text("/status/phase").equals("Terminating"),
+          sidecars,
+          sidecars.injects() && !watch.equalsIgnoreCase("false"));
     }
   }
 
@@ -55,7 +70,7 @@ record KubernetesSnapshot(
     Workload.Name name = workload.name();
     Namespace namespace =
         namespaces.getOrDefault(ClientIds.tenant(name.id()), new Namespace("", false, false));
-    return name.annotations().isWatched(namespace.isWatched)
+    return name.annotations().isWatched(namespace)
         && !name.isEnding()
         && !namespace.isEnding;
   }

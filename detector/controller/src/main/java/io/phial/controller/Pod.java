@@ -1,6 +1,7 @@
 package io.phial.controller;
 
 import io.phial.common.Nanos;
+import io.phial.controller.inject.SidecarDemand;
 import io.phial.protocol.PodIds;
 import io.phial.protocol.ProtocolTimes;
 import java.util.Comparator;
@@ -29,6 +30,7 @@ record Pod(
     String owner,
     String machine,
     boolean hasSidecar,
+    SidecarDemand demand,
     boolean mayBeEjected,
     boolean isOver,
     boolean isPending,
@@ -91,6 +93,7 @@ record Pod(
         ownerOf(pod),
         pod.text("/spec/nodeName").intern(),
         agentOf(pod).has("/name"),
+        SidecarDemand.of(pod.node()),
         agentOf(pod).has("/readinessProbe"),
         pod.has("/metadata/deletionTimestamp")
             || pod.text("/status/phase").matches("Succeeded|Failed"),

@@ -89,6 +89,7 @@ final class Reconciler {
   private final PhialApi nodes;
   private final String keyOfNodes;
   private final ServiceRules services = new ServiceRules();
+  private final MissingSidecars missingSidecars = new MissingSidecars();
   private final Map<String, Map<String, String>> stored = new HashMap<>();
   private final Map<String, Reported> told = new HashMap<>();
   private final Map<String, Refusal> refusals = new HashMap<>();
@@ -149,6 +150,7 @@ final class Reconciler {
       sweptAtMillis = nowMillis;
     }
     Map<String, Map<String, String>> lost = lostNodes(cluster, nowMillis);
+    lost.putAll(missingSidecars.groups(cluster, stored, nowMillis));
     // This comes first, because a group that is forgotten too late raises an alert.
     forgetOthers(
         id -> wanted.containsKey(id) || complaints.contains(id) || lost.containsKey(id), nowMillis);

@@ -228,6 +228,77 @@ class ReconcilerTest implements PhialApi {
   }
 
   @Test
+  void shouldPassOnTheSeverity() throws IOException {
+    deployment("phial.io/severity: warning", 1);
+    String spec = "spec: {schedule: '0 3 * * *'}";
+    workloads.put(
+        "backup", CronJob.of(object("backup", "annotations: {phial.io/severity: info}", spec)));
+    pass(2);
+    assertThat(web()).containsEntry("severity", "warning");
+    assertThat(expected.get("shop/backup")).containsEntry("severity", "info");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "phial.io/inject: true | | true",
+        "phial.io/eject: true | | true",
+        "phial.io/inject: true | phial.io/inject: false | false",
+        "phial.io/inject: true, phial.io/watch: false | | false",
+        "phial.io/interval: 2s | | false"
+      })
+  void shouldWatchWhatItsNamespaceGivesASidecar(String outer, String inner, boolean isWatched)
+      throws IOException {
+    namespace = Namespace.of(object("shop", "annotations: {" + outer + "}", ""), false);
+    String spec = "spec: {template: {metadata: {annotations: {%s}}}}";
+    workloads.put(
+        "web", Service.of("Deployment", object("web", "", spec.formatted(inner == null ? "" : inner))));
+    pass(2);
+    assertThat(expected.containsKey("shop/web")).isEqualTo(isWatched);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "a: b | phial.io/http: 80/ | containers: [{}] | no sidecar: pod a started",
+        "a: b | phial.io/http: 80/ | initContainers: [{name: phial-agent}] |",
+        "a: b | phial.io/inject: true | restartPolicy: Never |",
+        "phial.io/inject: true | a: b | containers: [{livenessProbe: {tcpSocket: {port: 1}}}] | no sidecar",
+        "phial.io/inject: true | a: b | containers: [{}] |",
+        "phial.io/injet: true | a: b | containers: [{}] | phial.io/injet of the namespace"
+      })
+  void shouldWarnOfAPodThatLacksItsSidecar(String outer, String inner, String spec, String fault)
+      throws IOException {
+    namespace = Namespace.of(object("shop", "annotations: {" + outer + "}", ""), false);
+    pods.put("a", Pod.of(object("a", "annotations: {" + inner + "}", "spec: {" + spec + "}")));
+    pass(30);
+    assertThat(expected).isEmpty();
+    pass(40);
+    if (fault != null) {
+      reconciler = new Reconciler(this, "");
+      pass(50);
+      assertThat(expected.get("shop/_sidecars").get("fault")).startsWith(fault);
+      pods.clear();
+      namespace = new Namespace("shop", false, false);
+      pass(60);
+    }
+    assertThat(expected).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"htpp, Never", "agent-cpu-limit, Never", "agent-cpu-limit, Always"})
+  void shouldShowAWrongAnnotationThatNoSidecarReports(String name, String policy)
+      throws IOException {
+    String spec =
+        "spec: {template: {metadata: {annotations: {phial.io/%s: x}}, spec: {restartPolicy: %s}}}";
+    workloads.put("web", Service.of("Deployment", object("web", "", spec.formatted(name, policy))));
+    pass(2);
+    assertThat(expected.get("shop/_annotations").get("fault")).contains("phial.io/" + name);
+  }
+
+  @Test
   void shouldReportEachRunOnceAcrossARestart() throws IOException {
     cronJob("");
     job("old", "Failed");

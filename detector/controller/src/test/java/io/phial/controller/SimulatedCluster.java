@@ -324,6 +324,7 @@ final class SimulatedCluster {
                 was.owner(),
                 was.machine(),
                 was.hasSidecar(),
+                was.demand(),
                 was.mayBeEjected(),
                 true,
                 was.isPending(),

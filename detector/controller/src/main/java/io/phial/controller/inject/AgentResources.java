@@ -1,6 +1,6 @@
 package io.phial.controller.inject;
 
-import io.fabric8.kubernetes.api.model.Quantity;
+import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -43,6 +43,16 @@ final class AgentResources {
   }
 
   private static boolean isLess(String one, String other) {
-    return new Quantity(one).compareTo(new Quantity(other)) < 0;
+    return amount(one).compareTo(amount(other)) < 0;
+  }
+
+  /** Reads a quantity as Kubernetes writes it, such as 0.5, 100m, 1e9 or 64Mi. */
+  private static BigDecimal amount(String text) {
+    String number = text.replaceFirst("[a-zA-Z]+$", "");
+    String unit = text.substring(number.length());
+    var amount = new BigDecimal(number);
+    return unit.endsWith("i")
+        ? amount.multiply(BigDecimal.valueOf(1_024).pow("KMGTPE".indexOf(unit.charAt(0)) + 1))
+        : amount.scaleByPowerOfTen(3 * ("num kMGTPE".indexOf(unit.isEmpty() ? " " : unit) - 3));
   }
 }

@@ -2,47 +2,61 @@ package io.phial.controller.inject;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.fabric8.kubernetes.client.Config;
-import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.KubernetesClientBuilder;
-import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.phial.client.access.TlsContexts;
 import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Base64;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.MissingNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The injector's calls to the API server. All of them block. Thread-safe. */
 final class InjectorApi implements PodAdmission.ObjectReader {
+  private static final Path ACCOUNT = Path.of("/var/run/secrets/kubernetes.io/serviceaccount");
+
   /** Two calls must fit into the webhook's timeout. */
-  private static final int TIMEOUT_MILLIS = 2_000;
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  private final KubernetesClient client;
+  private final String url;
+  private final Path tokenFile;
+  private final HttpClient http;
 
-  InjectorApi(Config config) {
-    config.setRequestTimeout(TIMEOUT_MILLIS);
-    config.setConnectionTimeout(TIMEOUT_MILLIS);
-    config.setRequestRetryBackoffLimit(0);
+  InjectorApi(String url, Path tokenFile, HttpClient.Builder http) {
+    this.url = url;
+    this.tokenFile = tokenFile;
     // With HTTP/1.1, a timeout closes the connection, so the next call may reach another server.
-    config.setHttp2Disable(true);
-    client = new KubernetesClientBuilder().withConfig(config).build();
+    this.http = http.version(HttpClient.Version.HTTP_1_1).connectTimeout(TIMEOUT).build();
+  }
+
+  static InjectorApi inPod() throws IOException {
+    String host = System.getenv().getOrDefault("KUBERNETES_SERVICE_HOST", "kubernetes.default.svc");
+    String port = System.getenv().getOrDefault("KUBERNETES_SERVICE_PORT", "443");
+    var tls = TlsContexts.trusting(Files.readString(ACCOUNT.resolve("ca.crt")));
+    return new InjectorApi(
+        "https://" + (host.contains(":") ? "[" + host + "]" : host) + ":" + port,
+        ACCOUNT.resolve("token"),
+        HttpClient.newBuilder().sslContext(tls));
   }
 
   @Override
   public JsonNode get(String path) throws IOException {
-    try {
-      String text = client.raw(path);
-      return text == null ? MissingNode.getInstance() : JsonMapper.shared().readTree(text);
-    } catch (KubernetesClientException | JacksonException e) {
-      throw new IOException("cannot read " + path + ": " + e.getMessage(), e);
-    }
+    return send("GET", path, "");
   }
 
   /**
    * Makes the API server trust the injector. The chart cannot, because it renders before the
-   * certificate exists. It leaves the field out, so Helm and Argo CD keep what is set here.
+   * certificate exists. It leaves the field out, so an upgrade keeps what is set here.
    */
   void publish(String webhook, String ca) throws IOException {
     String path = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/" + webhook;
@@ -53,11 +67,38 @@ final class InjectorApi implements PodAdmission.ObjectReader {
     String bundle = Base64.getEncoder().encodeToString(ca.getBytes(UTF_8));
     if (!config.path("caBundle").asString("").equals(bundle)) {
       config.put("caBundle", bundle);
-      try {
-        client.raw(path, "PUT", object.toString());
-      } catch (KubernetesClientException e) {
-        throw new IOException("cannot update " + path + ": " + e.getMessage(), e);
-      }
+      var _ = send("PUT", path, object.toString());
+    }
+  }
+
+  private JsonNode send(String method, String path, String body) throws IOException {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create(url + path))
+            .header("Authorization", "Bearer " + Files.readString(tokenFile).strip())
+            .header("Content-Type", "application/json")
+            .header("User-Agent", "phial-injector")
+            .method(method, HttpRequest.BodyPublishers.ofString(body))
+            .build();
+    String call = method + " " + path;
+    var pending = http.sendAsync(request, HttpResponse.BodyHandlers.ofByteArray());
+    try {
+      HttpResponse<byte[]> answer = pending.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+      return switch (answer.statusCode()) {
+        case HttpURLConnection.HTTP_OK -> WebhookServer.MAPPER.readTree(answer.body());
+        case HttpURLConnection.HTTP_NOT_FOUND -> MissingNode.getInstance();
+        default -> throw new IOException(call + " got status " + answer.statusCode());
+      };
+    } catch (JacksonException e) {
+      throw new IOException(call + " got an answer that is too large or malformed", e);
+    } catch (ExecutionException e) {
+      throw new IOException(call + " failed: " + e.getCause(), e);
+    } catch (TimeoutException e) {
+      throw new IOException(call + " got no answer in time", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException(call + " was interrupted", e);
+    } finally {
+      pending.cancel(true);
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.phial.controller.inject;
 
-import io.fabric8.kubernetes.client.Config;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -33,12 +32,14 @@ public final class InjectorMain {
         "spec": {"containers": [{"readinessProbe": {"tcpSocket": {"port": 1}}}]}}}}
       """;
 
-  private final InjectorApi api = new InjectorApi(Config.autoConfigure(null));
+  private final InjectorApi api;
   private volatile String nodesCa = "";
   private volatile boolean isReady;
   private String logged = "starting";
 
-  private InjectorMain() {}
+  private InjectorMain(InjectorApi api) {
+    this.api = api;
+  }
 
   /**
    * Runs until the process is stopped, or its certificate is replaced.
@@ -50,7 +51,7 @@ public final class InjectorMain {
       throws IOException, GeneralSecurityException, InterruptedException {
     SERVER_SETTINGS.forEach(System::setProperty);
     var template = SidecarTemplate.parse(Files.readString(Path.of(args[3])));
-    new InjectorMain().run(Path.of(args[0]), args[1], args[2], template);
+    new InjectorMain(InjectorApi.inPod()).run(Path.of(args[0]), args[1], args[2], template);
     System.exit(0);
   }
 

@@ -13,7 +13,11 @@ public final class StartAllowance {
   /** Takes a pod or a pod template. */
   public static long seconds(JsonNode pod) {
     // Init containers start one after the other, and the others together.
-    return pod.at("/spec/initContainers").valueStream().mapToLong(StartAllowance::of).sum()
+    return pod.at("/spec/initContainers")
+            .valueStream()
+            .filter(one -> !one.path("name").asString("").equals("phial-agent"))
+            .mapToLong(StartAllowance::of)
+            .sum()
         + pod.at("/spec/containers")
             .valueStream()
             .mapToLong(StartAllowance::of)

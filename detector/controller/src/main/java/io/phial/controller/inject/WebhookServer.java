@@ -33,7 +33,7 @@ final class WebhookServer implements AutoCloseable {
   private static final int THREADS = 8;
 
   /** These bound the heap that one request takes. Kubernetes stores no pod of 2 MB. */
-  private static final JsonMapper MAPPER =
+  static final JsonMapper MAPPER =
       new JsonMapper(
           JsonFactory.builder()
               .streamReadConstraints(
