@@ -2,10 +2,7 @@
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 featureGates:
-  MutatingAdmissionPolicy: true
   PodTopologyLabelsAdmission: true
-runtimeConfig:
-  admissionregistration.k8s.io/v1beta1: "true"
 nodes:
   - role: control-plane
   - role: worker

@@ -3,7 +3,7 @@
 {{- $name := print $fullname "-injector" }}
 {{- $global := printf "%s-%s" .Release.Namespace $name }}
 {{- /* Webhooks run in the order of their names. This one should see the probes before a mesh rewrites them. */}}
-{{- $webhook := printf "agent.%s.%s" $fullname .Release.Namespace }}
+{{- $webhook := printf "agent-%s-%s" .Release.Namespace $fullname }}
 {{- $selector := include "phial.selectorLabels" . | replace "component: node" "component: injector" }}
 {{- $labels := include "phial.labels" . | replace "component: node" "component: injector" }}
 {{- $metadata := dict "name" $name "namespace" .Release.Namespace "labels" (fromYaml $labels) | toYaml | nindent 2 }}
@@ -17,6 +17,7 @@
   "route" (include "phial.agent.route" 0 | fromYaml)
   "preStop" (include "phial.agent.lifecycle" . | fromYaml).preStop
   "caAnnotation" $caAnnotation
+  "nodesHost" (include "phial.agentNodes" . | trimPrefix "tls://" | splitList ":" | first)
   "takesPodUser" (empty .Values.inject.securityContext) | toJson }}
 # Adds the library chart's sidecar to new pods. The injector sets caBundle.
 apiVersion: admissionregistration.k8s.io/v1
@@ -82,6 +83,7 @@ kind: Role
 metadata: {{- $metadata }}
 rules:
   - {apiGroups: [""], resources: [configmaps], verbs: [get], resourceNames: [{{ $fullname }}-ca]}
+  - {apiGroups: [""], resources: [services], verbs: [get], resourceNames: [{{ $fullname }}-agents]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -158,7 +160,8 @@ spec:
           args:
             - /etc/phial/tls
             - {{ $webhook }}
-            - /api/v1/namespaces/{{ .Release.Namespace }}/configmaps/{{ $fullname }}-ca
+            - {{ .Release.Namespace | quote }}
+            - {{ $fullname | quote }}
             - /etc/phial/sidecar/sidecar.json
           ports: [{name: https, containerPort: 9443}]
           startupProbe: {httpGet: {scheme: HTTPS, path: /livez, port: https}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 90}

@@ -210,6 +210,10 @@ phial.io/ca: {{ required $problem $ca | quote }}
 
 {{/* For your program's container: delays shutdown so that the agent can announce it and peers can stop sending traffic. */}}
 {{- define "phial.agent.lifecycle" -}}
+{{- /* Helm ignores the kubeVersion of a dependency. */ -}}
+{{- if and (kindIs "map" .) .Capabilities (semverCompare "<1.30.0-0" .Capabilities.KubeVersion.Version) -}}
+{{- fail "phial.agent: the sidecar needs Kubernetes 1.30 or later" -}}
+{{- end -}}
 preStop:
   sleep: {seconds: 5}
 {{- end -}}

@@ -1,6 +1,5 @@
 package io.phial.chaos.container;
 
-import java.util.Optional;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
@@ -12,6 +11,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

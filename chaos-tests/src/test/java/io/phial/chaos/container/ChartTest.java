@@ -125,7 +125,7 @@ class ChartTest {
         .contains("- namespaceSelector: {}")
         .doesNotContain("clients.redirect");
     assertThat(charts.nodes("services: {api: {type: LoadBalancer}}"))
-        .doesNotContain("namespaceSelector", "clients.redirect");
+        .doesNotContain("- namespaceSelector", "clients.redirect");
     assertThat(charts.nodes("services: {tcp: {type: NodePort}}"))
         .contains("- namespaceSelector: {}", "clients.redirect: false");
   }
@@ -334,7 +334,8 @@ class ChartTest {
     Manifests all = Manifests.of(rendered);
     assertThat(all.objects())
         .allMatch(one -> one.at("/metadata/labels/team").asText().equals("platform"))
-        .filteredOn(one -> !one.path("kind").asText().matches("Cluster.*|.*Admission.*|.*Webhook.*"))
+        .filteredOn(
+            one -> !one.path("kind").asText().matches("Cluster.*|.*Admission.*|.*Webhook.*"))
         .allMatch(one -> one.path("metadata").has("namespace"));
     assertThat(all.every("ClusterRole").toString()).doesNotContain("secrets", "leases", "\"*\"");
     assertThat(web(CA).pod().toString()).doesNotContain("emptyDir");

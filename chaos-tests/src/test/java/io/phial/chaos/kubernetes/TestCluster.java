@@ -147,6 +147,9 @@ final class TestCluster {
   /** Waits for the nodes, and signs in to their API, whose Service must be a NodePort. */
   void awaitPhial() throws Exception {
     kubectl("-n phial rollout status statefulset/phial");
+    if (kubectl("-n phial get deployments -o name").contains("phial-injector")) {
+      kubectl("-n phial rollout status deployment/phial-injector");
+    }
     String port = get("-n phial service/phial-api").at("/spec/ports/0/nodePort").asText();
     url = "http://" + address(machines.get(0)) + ":" + port;
     String key = get("-n phial secret/phial-token-key").at("/data/key").asText();

@@ -23,7 +23,11 @@ import java.util.function.Predicate;
  * @param problems only the first, because a workload can have thousands
  */
 record Annotations(
-    boolean isAsked, boolean refusesSidecar, long probeMillis, Map<String, String> values, List<String> problems) {
+    boolean isAsked,
+    boolean refusesSidecar,
+    long probeMillis,
+    Map<String, String> values,
+    List<String> problems) {
   private static final String PREFIX = SidecarAnnotations.PREFIX;
 
   /** {@link SidecarAnnotations} knows these names too. */

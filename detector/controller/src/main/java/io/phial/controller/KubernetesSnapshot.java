@@ -70,9 +70,7 @@ record KubernetesSnapshot(
     Workload.Name name = workload.name();
     Namespace namespace =
         namespaces.getOrDefault(ClientIds.tenant(name.id()), new Namespace("", false, false));
-    return name.annotations().isWatched(namespace)
-        && !name.isEnding()
-        && !namespace.isEnding;
+    return name.annotations().isWatched(namespace) && !name.isEnding() && !namespace.isEnding;
   }
 
   List<Pod> podsOf(Workload workload) {

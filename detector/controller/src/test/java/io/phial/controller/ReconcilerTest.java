@@ -253,7 +253,8 @@ class ReconcilerTest implements PhialApi {
     namespace = Namespace.of(object("shop", "annotations: {" + outer + "}", ""), false);
     String spec = "spec: {template: {metadata: {annotations: {%s}}}}";
     workloads.put(
-        "web", Service.of("Deployment", object("web", "", spec.formatted(inner == null ? "" : inner))));
+        "web",
+        Service.of("Deployment", object("web", "", spec.formatted(inner == null ? "" : inner))));
     pass(2);
     assertThat(expected.containsKey("shop/web")).isEqualTo(isWatched);
   }

@@ -17,7 +17,9 @@ final class AgentResources {
   static boolean isValid(String name, String text) {
     boolean isCpu = name.contains("cpu");
     String form =
-        isCpu ? "\\d{1,6}m|\\d{1,3}(\\.\\d{1,3})?" : "\\d{1,12}|\\d{1,6}(\\.\\d{1,3})?(k|Ki|[MG]i?)";
+        isCpu
+            ? "\\d{1,6}m|\\d{1,3}(\\.\\d{1,3})?"
+            : "\\d{1,12}|\\d{1,6}(\\.\\d{1,3})?(k|Ki|[MG]i?)";
     return text.matches(form)
         && (name.endsWith("request") || !isLess(text, isCpu ? "50m" : "64Mi"));
   }

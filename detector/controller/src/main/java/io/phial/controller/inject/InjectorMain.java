@@ -33,53 +33,63 @@ public final class InjectorMain {
       """;
 
   private final InjectorApi api;
-  private volatile String nodesCa = "";
+  private final String webhook;
+  private final String caPath;
+  private final String servicePath;
+  private volatile NodesContact nodes = new NodesContact("", "");
   private volatile boolean isReady;
   private String logged = "starting";
 
-  private InjectorMain(InjectorApi api) {
+  private InjectorMain(InjectorApi api, String webhook, String namespace, String release) {
     this.api = api;
+    this.webhook = webhook;
+    this.caPath = "/api/v1/namespaces/" + namespace + "/configmaps/" + release + "-ca";
+    this.servicePath = "/api/v1/namespaces/" + namespace + "/services/" + release + "-agents";
   }
 
   /**
    * Runs until the process is stopped, or its certificate is replaced.
    *
    * @param args the directory of the TLS Secret, the name of the MutatingWebhookConfiguration, the
-   *     API path of the ConfigMap with the nodes' CA, and the file of the {@link SidecarTemplate}
+   *     namespace and the full name of the release, and the file of the {@link SidecarTemplate}
    */
   public static void main(String[] args)
       throws IOException, GeneralSecurityException, InterruptedException {
     SERVER_SETTINGS.forEach(System::setProperty);
-    var template = SidecarTemplate.parse(Files.readString(Path.of(args[3])));
-    new InjectorMain(InjectorApi.inPod()).run(Path.of(args[0]), args[1], args[2], template);
+    var template = SidecarTemplate.parse(Files.readString(Path.of(args[4])));
+    new InjectorMain(InjectorApi.inPod(), args[1], args[2], args[3])
+        .run(Path.of(args[0]), template);
     System.exit(0);
   }
 
-  private void run(Path secret, String webhook, String caPath, SidecarTemplate template)
+  private void run(Path secret, SidecarTemplate template)
       throws IOException, GeneralSecurityException, InterruptedException {
     String ownCa = Files.readString(secret.resolve("ca.crt"));
     var tls =
         WebhookServer.tls(
             Files.readString(secret.resolve("tls.crt")),
             Files.readString(secret.resolve("tls.key")));
-    var admission = new PodAdmission(template, api, () -> nodesCa);
+    var admission = new PodAdmission(template, api, () -> nodes);
     var _ = admission.answer(JsonMapper.shared().readTree(WARM_UP));
     try (var server =
         new WebhookServer(new InetSocketAddress(PORT), tls, admission, () -> isReady)) {
       server.start();
       while (Files.readString(secret.resolve("ca.crt")).equals(ownCa)) {
-        refresh(webhook, ownCa, caPath);
+        refresh(ownCa);
         Thread.sleep(REST_MILLIS);
       }
     }
     LOG.info("stopping, to start again with the new certificate");
   }
 
-  private void refresh(String webhook, String ownCa, String caPath) {
+  private void refresh(String ownCa) {
     String state = "adding sidecars to new pods";
     try {
       // A mounted ConfigMap would hand out the old CA for a minute after a change.
-      nodesCa = api.get(caPath).at("/data/ca.crt").asString("");
+      nodes =
+          new NodesContact(
+              api.get(caPath).at("/data/ca.crt").asString(""),
+              api.get(servicePath).at("/spec/clusterIP").asString(""));
       api.publish(webhook, ownCa);
       isReady = true;
     } catch (IOException e) {

@@ -33,12 +33,12 @@ final class PodAdmission {
 
   private final SidecarTemplate template;
   private final ObjectReader objects;
-  private final Supplier<String> ca;
+  private final Supplier<NodesContact> nodes;
 
-  PodAdmission(SidecarTemplate template, ObjectReader objects, Supplier<String> ca) {
+  PodAdmission(SidecarTemplate template, ObjectReader objects, Supplier<NodesContact> nodes) {
     this.template = template;
     this.objects = objects;
-    this.ca = ca;
+    this.nodes = nodes;
   }
 
   /** Takes and returns an AdmissionReview. Blocks for at most two reads. */
@@ -51,7 +51,7 @@ final class PodAdmission {
         SidecarAnnotations.ofNamespace(read("/api/v1/namespaces/", namespace, warnings));
     ArrayNode patch =
         PodPatch.of(
-            template, pod, defaults, ca.get(), () -> minReadySeconds(pod, namespace, warnings));
+            template, pod, defaults, nodes.get(), () -> minReadySeconds(pod, namespace, warnings));
     ObjectNode answer = JsonNodeFactory.instance.objectNode();
     answer.put("apiVersion", "admission.k8s.io/v1").put("kind", "AdmissionReview");
     ObjectNode response = answer.putObject("response");

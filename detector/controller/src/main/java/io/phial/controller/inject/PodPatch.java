@@ -1,12 +1,12 @@
 package io.phial.controller.inject;
 
-import java.util.stream.IntStream;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.IntSupplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
@@ -41,21 +41,21 @@ final class PodPatch {
   /**
    * Returns the operations, or none for a pod that gets no sidecar.
    *
-   * @param ca the nodes' CA. If it is empty, the pod still gets an agent, which says so
    * @param minReadySeconds of the pod's owner; asked at most once, and only with {@code eject}
    */
   static ArrayNode of(
       SidecarTemplate template,
       JsonNode pod,
       SidecarAnnotations namespace,
-      String ca,
+      NodesContact nodes,
       IntSupplier minReadySeconds) {
     if (!SidecarDemand.of(pod).appliesIn(namespace)) {
       return JSON.arrayNode();
     }
     var change = new PodPatch(template, pod, namespace);
     change.addSidecar(minReadySeconds);
-    change.addVolumes(ca);
+    change.addVolumes(nodes.ca());
+    change.addHostAlias(nodes.address());
     change.addHooks();
     change.shareProcesses();
     return change.patch;
@@ -199,6 +199,20 @@ final class PodPatch {
       addIfAbsent("/metadata/annotations", JSON.objectNode());
       String key = template.caAnnotation().replace("/", "~1");
       add("/metadata/annotations/" + key, JSON.stringNode(ca));
+    }
+  }
+
+  /** Another DNS policy would change how the program finds all its names. */
+  private void addHostAlias(String address) {
+    String policy = pod.at("/spec/dnsPolicy").asString("ClusterFirst");
+    boolean usesMachineDns =
+        policy.equals("Default")
+            || (policy.equals("ClusterFirst") && pod.at("/spec/hostNetwork").asBoolean(false));
+    if (usesMachineDns && !address.isEmpty()) {
+      ObjectNode alias = JSON.objectNode().put("ip", address);
+      alias.putArray("hostnames").add(template.nodesHost());
+      addIfAbsent("/spec/hostAliases", JSON.arrayNode());
+      add("/spec/hostAliases/-", alias);
     }
   }
 

@@ -73,7 +73,8 @@ public record SidecarAnnotations(Map<String, String> values, List<String> wrong)
           text.matches("[1-9][0-9]{0,4}")
               && Integer.parseInt(text) < 65_536
               && !declares(pod.at("/spec/containers"), text);
-      default -> fits || (AgentResources.NAMES.contains(name) && AgentResources.isValid(name, text));
+      default ->
+          fits || (AgentResources.NAMES.contains(name) && AgentResources.isValid(name, text));
     };
   }
 
@@ -95,6 +96,10 @@ public record SidecarAnnotations(Map<String, String> values, List<String> wrong)
     }
     if (has("http") || has("tcp")) {
       all.keySet().removeAll(Set.of("http", "tcp"));
+    }
+    if (pod.at("/spec/hostNetwork").asBoolean(false)) {
+      // Two such pods on a machine would share a health port, and one would answer for both.
+      all.keySet().removeAll(Set.of("eject", "health-port"));
     }
     all.putAll(values);
     return new SidecarAnnotations(all, wrong);

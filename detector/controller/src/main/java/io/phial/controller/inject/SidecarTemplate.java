@@ -12,6 +12,7 @@ import tools.jackson.databind.node.ObjectNode;
  * @param route the handler of a probe that goes through the sidecar, and what its timeout gains
  * @param preStop the hook for the program's containers
  * @param caAnnotation the key from which the volumes take the nodes' CA
+ * @param nodesHost the name that the agent calls
  * @param takesPodUser false if the operator has given a security context
  */
 record SidecarTemplate(
@@ -21,6 +22,7 @@ record SidecarTemplate(
     ObjectNode route,
     ObjectNode preStop,
     String caAnnotation,
+    String nodesHost,
     boolean takesPodUser) {
   static SidecarTemplate parse(String json) {
     return JsonMapper.shared().readValue(json, SidecarTemplate.class);

@@ -110,7 +110,9 @@ class PodAdmissionTest {
     JsonNode review = YAML.readTree("request: {uid: u, namespace: shop}");
     review.withObject("/request").set("object", pod);
     JsonNode response =
-        new PodAdmission(PodPatchTest.TEMPLATE, api, () -> "").answer(review).path("response");
+        new PodAdmission(PodPatchTest.TEMPLATE, api, () -> new NodesContact("", ""))
+            .answer(review)
+            .path("response");
     assertThat(response.path("uid").asString()).isEqualTo("u");
     assertThat(response.path("allowed").asBoolean()).isTrue();
     return response;

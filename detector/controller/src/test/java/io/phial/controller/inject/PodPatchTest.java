@@ -33,6 +33,7 @@ class PodPatchTest {
           route: {httpGet: {path: /probe}, timeoutSeconds: 4}
           preStop: {sleep: {seconds: 5}}
           caAnnotation: ca/phial
+          nodesHost: agents
           takesPodUser: true
           """,
           SidecarTemplate.class);
@@ -113,6 +114,7 @@ class PodPatchTest {
           | eject=true tcp=7172 agent-port=7173 | initContainers: [{ports: [{containerPort: 7174}]}] | PHIAL_AGENT_HEALTH_PORT | 7175
           eject=true | | PROBED | PHIAL_AGENT_EJECT | true
           eject=true | eject=false | PROBED | POD_READINESS |
+          eject=true | | hostNetwork: true, PROBED | PHIAL_AGENT_EJECT |
           interval=2s | tcp=80 | | PHIAL_AGENT_INTERVAL | 2s
           interval=2s | interval=3s | | PHIAL_AGENT_INTERVAL | 3s
           http=81 | tcp=80 | | PHIAL_AGENT_HTTP |
@@ -146,6 +148,9 @@ class PodPatchTest {
           tcp=80 | restartPolicy: Never, containers: [{}] | /spec/containers/0/lifecycle |
           tcp=80 | | /spec/initContainers/0/securityContext | {}
           tcp=80 | securityContext: {runAsUser: 0} | /spec/initContainers/0/securityContext/runAsUser | 1000
+          tcp=80 | hostNetwork: true | /spec/hostAliases | [{ip: 10.0.0.9, hostnames: [agents]}]
+          tcp=80 | hostNetwork: true, dnsPolicy: ClusterFirstWithHostNet | /spec/hostAliases |
+          tcp=80 | | /spec/hostAliases |
           process=a | | /spec/shareProcessNamespace | true
           process=a | hostPID: true | /spec/shareProcessNamespace |
           process=a | shareProcessNamespace: false | /spec/shareProcessNamespace | false
@@ -203,7 +208,7 @@ class PodPatchTest {
 
   private static ArrayNode patch(String namespace, JsonNode pod) {
     var defaults = SidecarAnnotations.ofNamespace(pod(namespace, ""));
-    return PodPatch.of(TEMPLATE, pod, defaults, "PEM", () -> 20);
+    return PodPatch.of(TEMPLATE, pod, defaults, new NodesContact("PEM", "10.0.0.9"), () -> 20);
   }
 
   /** Applies the patch, and fails where the API server would. */

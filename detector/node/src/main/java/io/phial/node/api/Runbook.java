@@ -14,7 +14,7 @@ public final class Runbook {
   static final String PATH = "/runbook";
 
   private static final Pattern CONTROLLER_SUBJECT =
-      Pattern.compile("_kubernetes/(controller|namespaces)/?|[^/]+/_(annotations)/?");
+      Pattern.compile("_kubernetes/(controller|namespaces)/?|[^/]+/_(annotations|sidecars)/?");
 
   private static final String HEAD =
       """

@@ -97,7 +97,8 @@ public final class KeyGenerationJob {
     JsonObject injector = plan.getJsonObject("injector", new JsonObject());
     if (!injector.isEmpty() && read(injector.getString("secret")) == null) {
       List<String> hosts = List.of(injector.getString("host"));
-      create(injector.getString("secret"), "kubernetes.io/tls", CertificateGenerator.generate(hosts));
+      create(
+          injector.getString("secret"), "kubernetes.io/tls", CertificateGenerator.generate(hosts));
     }
   }
 

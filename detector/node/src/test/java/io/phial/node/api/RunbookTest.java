@@ -31,6 +31,7 @@ class RunbookTest {
     assertOpens(link("any", Kind.CLIENT, "_kubernetes/controller"));
     assertOpens(link("any", Kind.GROUP, "_kubernetes/namespaces/"));
     assertOpens(link("any", Kind.GROUP, "shop/_annotations/"));
+    assertOpens(link("any", Kind.GROUP, "shop/_sidecars/"));
   }
 
   @Test
