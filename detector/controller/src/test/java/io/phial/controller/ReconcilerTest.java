@@ -254,7 +254,7 @@ class ReconcilerTest implements PhialApi {
     String spec = "spec: {template: {metadata: {annotations: {%s}}}}";
     workloads.put(
         "web",
-        Service.of("Deployment", object("web", "", spec.formatted(inner == null ? "" : inner))));
+        Service.of("Deployment", object("web", "", String.format(Locale.ROOT, spec, inner == null ? "" : inner))));
     pass(2);
     assertThat(expected.containsKey("shop/web")).isEqualTo(isWatched);
   }
@@ -294,7 +294,7 @@ class ReconcilerTest implements PhialApi {
       throws IOException {
     String spec =
         "spec: {template: {metadata: {annotations: {phial.io/%s: x}}, spec: {restartPolicy: %s}}}";
-    workloads.put("web", Service.of("Deployment", object("web", "", spec.formatted(name, policy))));
+    workloads.put("web", Service.of("Deployment", object("web", "", String.format(Locale.ROOT, spec, name, policy))));
     pass(2);
     assertThat(expected.get("shop/_annotations").get("fault")).contains("phial.io/" + name);
   }
