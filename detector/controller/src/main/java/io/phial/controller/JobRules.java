@@ -1,5 +1,9 @@
 package io.phial.controller;
 
+import java.util.function.Predicate;
+import java.util.concurrent.TimeUnit;
+import java.util.Objects;
+import java.time.ZoneId;
 import io.phial.common.DurationText;
 import io.phial.common.Nanos;
 import io.phial.controller.Workload.CronJob;
@@ -65,16 +69,20 @@ final class JobRules {
 
   private JobRules() {}
 
-  /** Throws {@link IllegalArgumentException} if Phial cannot read a CronJob's schedule. */
-  static Schedule schedule(Workload job) {
-    return job instanceof CronJob cron && !cron.runsOnlyByHand()
-        ? new Schedule(
-            cron.schedule(), cron.zone(), 0, BACKSTOP_GRACE_NANOS, ClientSpec.JOB_NANOS_MAX)
-        : new Schedule("", "", 0, BACKSTOP_GRACE_NANOS, ClientSpec.JOB_NANOS_MAX);
-  }
-
-  /** Returns a schedule in the words in which the nodes list it. */
-  static Map<String, String> options(Schedule schedule) {
+  /**
+   * Returns the schedule of a job in the words in which the nodes list it.
+   *
+   * @throws IllegalArgumentException if Phial cannot read a CronJob's schedule
+   */
+  static Map<String, String> options(Workload job, ManagerZone zone, long nowMillis) {
+    CronJobSchedule own = scheduleOf(job);
+    var schedule =
+        new Schedule(
+            own.cron(),
+            zoneName(own, zone, nowMillis),
+            TimeUnit.MILLISECONDS.toNanos(own.intervalMillis()),
+            BACKSTOP_GRACE_NANOS,
+            ClientSpec.JOB_NANOS_MAX);
     Map<String, String> options = new TreeMap<>();
     options.put("cron", schedule.cron());
     options.put("tz", schedule.zone());
@@ -87,6 +95,49 @@ final class JobRules {
     return options;
   }
 
+  /**
+   * Returns the grace that keeps the nodes behind the controller for the first run after a time.
+   * They know of only one zone, and expect the run of an hour that summer time skips.
+   */
+  static String backstopGrace(Workload job, ManagerZone zone, long afterMillis, long nowMillis) {
+    long aheadMillis = graceMillis(job);
+    CronJobSchedule own = scheduleOf(job);
+    if (job instanceof CronJob cron && !own.cron().isEmpty()) {
+      Cron onNodes = Cron.of(own.cron(), zoneName(own, zone, nowMillis));
+      // After an edit of the schedule, the nodes may still count from the last run.
+      long lastMillis = Math.min(afterMillis, cron.countsFromMillis());
+      aheadMillis += dueMillis(cron, zone, afterMillis) - onNodes.nextMillis(lastMillis);
+    }
+    // The nodes suspect a job after half of its grace.
+    boolean isEnough = aheadMillis <= BACKSTOP_GRACE_NANOS / 2 / Nanos.MILLI;
+    return DurationText.exact(isEnough ? BACKSTOP_GRACE_NANOS : ClientSpec.JOB_NANOS_MAX);
+  }
+
+  private static String zoneName(CronJobSchedule schedule, ManagerZone zone, long atMillis) {
+    return schedule.isInManagerZone() ? zone.name(atMillis) : schedule.zone();
+  }
+
+  /** Returns whether a job's schedule is unchanged. News of the manager's zone is no change. */
+  static boolean isSameSchedule(Workload job, Map<String, String> before, Map<String, String> now) {
+    Predicate<String> isSame = name -> Objects.equals(before.get(name), now.get(name));
+    return !before.isEmpty()
+        && isSame.test("cron")
+        && isSame.test("interval")
+        && (scheduleOf(job).isInManagerZone()
+            ? ManagerZone.isName(before.getOrDefault("tz", ""))
+            : isSame.test("tz"));
+  }
+
+  private static CronJobSchedule scheduleOf(Workload job) {
+    return job instanceof CronJob cron && !cron.runsOnlyByHand()
+        ? cron.schedule()
+        : CronJobSchedule.NEVER;
+  }
+
+  private static long graceMillis(Workload job) {
+    return job.name().annotations().millis("grace", GRACE_MILLIS);
+  }
+
   /** Returns all that has happened to the runs of a job, oldest first. */
   static List<Event> events(
       Workload owner, List<Job> runs, KubernetesSnapshot cluster, long nowMillis) {
@@ -96,7 +147,9 @@ final class JobRules {
       if (run.endMillis() > 0) {
         events.add(end(run, pods));
       } else if (run.deletedMillis() > 0) {
-        if (run.isOfCronJob() && nowMillis - run.deletedMillis() > DELETED_MILLIS) {
+        if (run.isOfCronJob()
+            && nowMillis - run.deletedMillis() > DELETED_MILLIS
+            && runs.stream().noneMatch(other -> hasSucceededSince(other, run.deletedMillis()))) {
           String failure = "deleted: " + run.name().key() + " had not ended";
           events.add(new Event(run.uid(), Step.END, run.deletedMillis(), failure));
         }
@@ -107,8 +160,7 @@ final class JobRules {
           lateness(run, pods, owner.name().annotations(), nowMillis).ifPresent(events::add);
         }
       } else if (cluster.isSettled()) {
-        long dueMillis =
-            run.createdMillis() + owner.name().annotations().millis("grace", GRACE_MILLIS);
+        long dueMillis = run.createdMillis() + graceMillis(owner);
         if (nowMillis > dueMillis) {
           events.add(
               new Event(
@@ -121,6 +173,11 @@ final class JobRules {
     }
     events.sort(Comparator.comparingLong(Event::position));
     return events;
+  }
+
+  /** The report of a deletion waits, and must not undo the success of the Job that replaced it. */
+  private static boolean hasSucceededSince(Job run, long millis) {
+    return run.failure().isEmpty() && run.endMillis() >= millis / 1_000 * 1_000;
   }
 
   private static Event end(Job run, List<Pod> pods) {
@@ -175,18 +232,31 @@ final class JobRules {
   }
 
   /** Returns the first run after a time for which Kubernetes has started no Job, if it is late. */
-  static Optional<Event> missed(CronJob job, Schedule schedule, long afterMillis, long nowMillis) {
-    long fromMillis = Math.max(afterMillis, job.scheduledMillis());
-    Cron cron = schedule.cron().isEmpty() ? null : Cron.of(schedule.cron(), schedule.zone());
-    long dueMillis =
-        cron == null
-            ? fromMillis + schedule.intervalNanos() / Nanos.MILLI
-            : cron.nextMillis(fromMillis);
-    if (nowMillis - dueMillis <= job.name().annotations().millis("grace", GRACE_MILLIS)) {
+  static Optional<Event> missed(CronJob job, ManagerZone zone, long afterMillis, long nowMillis) {
+    long dueMillis = dueMillis(job, zone, Math.max(afterMillis, job.countsFromMillis()));
+    if (nowMillis - dueMillis <= graceMillis(job)) {
       return Optional.empty();
     }
-    String when = cron == null ? "in time" : "at " + cron.text(dueMillis);
+    CronJobSchedule own = job.schedule();
+    String when =
+        own.cron().isEmpty()
+            ? "in time"
+            : (own.isInManagerZone() ? "by " : "at ")
+                + Cron.of(own.cron(), zoneName(own, zone, dueMillis)).text(dueMillis);
     return Optional.of(
         new Event("missed", Step.END, nowMillis, "missed: Kubernetes started no Job " + when));
+  }
+
+  /** Returns when the first run after a time is due. */
+  private static long dueMillis(CronJob job, ManagerZone zone, long afterMillis) {
+    CronJobSchedule own = job.schedule();
+    if (own.intervalMillis() > 0) {
+      // An interval counts from when the last run was due, however long that run took.
+      long sinceMillis = afterMillis - job.countsFromMillis();
+      return afterMillis + own.intervalMillis() - Math.floorMod(sinceMillis, own.intervalMillis());
+    }
+    return own.isInManagerZone()
+        ? zone.nextMillis(own, afterMillis)
+        : own.nextMillis(afterMillis, ZoneId.of(own.zone()).getRules());
   }
 }

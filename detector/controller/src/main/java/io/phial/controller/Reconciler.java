@@ -8,7 +8,6 @@ import io.phial.controller.JobRules.Step;
 import io.phial.controller.Workload.CronJob;
 import io.phial.controller.Workload.Job;
 import io.phial.controller.Workload.Service;
-import io.phial.core.spec.Schedule;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.PodIds;
@@ -89,6 +88,7 @@ final class Reconciler {
   private final PhialApi nodes;
   private final String keyOfNodes;
   private final ServiceRules services = new ServiceRules();
+  private final ManagerZone zone = new ManagerZone();
   private final Map<String, Map<String, String>> stored = new HashMap<>();
   private final Map<String, Reported> told = new HashMap<>();
   private final Map<String, Refusal> refusals = new HashMap<>();
@@ -156,6 +156,7 @@ final class Reconciler {
       attempt(node.getKey(), nowMillis, () -> expect(node.getKey(), node.getValue()));
     }
     services.onJobs(cluster);
+    zone.learn(only(CronJob.class, cluster.workloads()));
     Map<String, List<Service>> byName =
         only(Service.class, cluster.workloads()).stream()
             .collect(Collectors.groupingBy(one -> one.name().id()));
@@ -383,8 +384,7 @@ final class Reconciler {
       Map<String, String> before,
       long nowMillis)
       throws IOException {
-    Schedule schedule = JobRules.schedule(job);
-    Map<String, String> options = JobRules.options(schedule);
+    Map<String, String> options = JobRules.options(job, zone, nowMillis);
     List<Event> events = JobRules.events(job, runs, cluster, nowMillis);
     // Of a job that is new to Phial, only the last result still matters.
     long lastEnd =
@@ -396,7 +396,7 @@ final class Reconciler {
     String given = before.getOrDefault(CURSOR, "");
     long cursor = given.matches("\\d{1,15}") ? Long.parseLong(given) : lastEnd - 1;
     Reported own = told.computeIfAbsent(id, first -> new Reported(cursor, new HashSet<>()));
-    boolean isSameSchedule = before.entrySet().containsAll(options.entrySet());
+    boolean isSameSchedule = JobRules.isSameSchedule(job, before, options);
     options.putAll(job.name().annotations().notes());
     options.put(CURSOR, Long.toString(cursor));
     if (before.isEmpty()) {
@@ -426,13 +426,14 @@ final class Reconciler {
       long afterMillis = reached;
       Event withoutJob =
           JobRules.unseen(cron, runs, afterMillis)
-              .or(() -> JobRules.missed(cron, schedule, afterMillis, nowMillis))
+              .or(() -> JobRules.missed(cron, zone, afterMillis, nowMillis))
               .orElse(null);
       if (withoutJob != null) {
         nodesFor(id).report(id, withoutJob);
         reached = withoutJob.position();
       }
     }
+    options.put("grace", JobRules.backstopGrace(job, zone, reached, nowMillis));
     options.put(CURSOR, Long.toString(reached));
     expect(id, options);
   }

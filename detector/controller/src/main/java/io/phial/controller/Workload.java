@@ -135,14 +135,16 @@ sealed interface Workload {
   /**
    * A CronJob.
    *
+   * @param generation grows with each edit of its spec, from 1
    * @param scheduledMillis when it was last due and got a Job, or 0
    * @param succeededMillis when a Job of it last succeeded, or 0
    * @param isActive whether Kubernetes knows of a Job of it that has not ended
    */
   record CronJob(
       Name name,
-      String schedule,
-      String zone,
+      CronJobSchedule schedule,
+      int generation,
+      long createdMillis,
       long scheduledMillis,
       long succeededMillis,
       boolean isActive)
@@ -150,16 +152,21 @@ sealed interface Workload {
     static CronJob of(JsonView object) {
       return new CronJob(
           Name.of("CronJob", object, object.at("/spec/jobTemplate/spec/template"), ""),
-          Reconciler.line(object.text("/spec/schedule")),
-          object.text("/spec/timeZone"),
+          CronJobSchedule.of(object.text("/spec/schedule"), object.text("/spec/timeZone")),
+          object.number("/metadata/generation", 1),
+          object.millis("/metadata/creationTimestamp"),
           object.millis("/status/lastScheduleTime"),
           object.millis("/status/lastSuccessfulTime"),
           object.has("/status/active/0"));
     }
 
-    /** A date that does not exist, such as February 31, is a usual way to say that. */
+    /** Returns the time after which Kubernetes looks for its next run. */
+    long countsFromMillis() {
+      return Math.max(createdMillis, scheduledMillis);
+    }
+
     boolean runsOnlyByHand() {
-      return name.isSuspended || schedule.matches("\\S+ \\S+ (3[01] 0?2|31 (0?[469]|11)) [*?]");
+      return name.isSuspended || schedule.equals(CronJobSchedule.NEVER);
     }
   }
 
@@ -187,11 +194,13 @@ sealed interface Workload {
       long deletedMillis)
       implements Workload {
     static Job of(JsonView object) {
-      // The condition Failed waits until all pods have ended, which one on a lost machine never
-      // does.
+      // The conditions Failed and Complete wait until all pods have ended, which one on a lost
+      // machine never does.
       JsonView target = object.condition("FailureTarget");
       JsonView failed = target.is("/status") ? target : object.condition("Failed");
-      JsonView end = failed.is("/status") ? failed : object.condition("Complete");
+      JsonView met = object.condition("SuccessCriteriaMet");
+      JsonView succeeded = met.is("/status") ? met : object.condition("Complete");
+      JsonView end = failed.is("/status") ? failed : succeeded;
       return new Job(
           Name.of("Job", object, object.at("/spec/template"), ""),
           object.text("/metadata/uid"),
