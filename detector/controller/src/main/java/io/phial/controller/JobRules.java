@@ -1,9 +1,5 @@
 package io.phial.controller;
 
-import java.util.function.Predicate;
-import java.util.concurrent.TimeUnit;
-import java.util.Objects;
-import java.time.ZoneId;
 import io.phial.common.DurationText;
 import io.phial.common.Nanos;
 import io.phial.controller.Workload.CronJob;
@@ -11,12 +7,16 @@ import io.phial.controller.Workload.Job;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Cron;
 import io.phial.core.spec.Schedule;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /**
  * Turns CronJobs and Jobs into Phial's jobs and their runs.

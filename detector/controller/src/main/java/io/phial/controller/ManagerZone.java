@@ -1,8 +1,8 @@
 package io.phial.controller;
 
-import java.time.Duration;
 import io.phial.common.LruMap;
 import io.phial.controller.Workload.CronJob;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;

@@ -88,7 +88,13 @@ class CronJobRunsTest implements PhialApi {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"UTC", "Europe/Berlin", "America/Los_Angeles", "Asia/Kathmandu", "Pacific/Auckland"})
+      strings = {
+        "UTC",
+        "Europe/Berlin",
+        "America/Los_Angeles",
+        "Asia/Kathmandu",
+        "Pacific/Auckland"
+      })
   void shouldMissNoRunThatCameInTheManagersZone(String zone) throws IOException {
     managerZone = ZoneId.of(zone);
     // Each is alone, so that no other tells the zone.
