@@ -41,7 +41,7 @@ final class ManagerZone {
     Stream.concat(Stream.of("UTC"), ZoneId.getAvailableZoneIds().stream().sorted())
         .filter(name -> !name.startsWith("SystemV/"))
         .map(name -> ZoneId.of(name).getRules())
-        .sorted(Comparator.comparing(zone -> Math.abs(zone.getOffset(FIRST).getTotalSeconds())))
+        .sorted(Comparator.comparingInt(zone -> Math.abs(zone.getOffset(FIRST).getTotalSeconds())))
         .forEach(zone -> {
           List<Object> changes = new ArrayList<>(List.of(zone.getOffset(FIRST)));
           Stream.iterate(
