@@ -72,7 +72,7 @@ public final class ControllerMain {
             environment.getOrDefault("PHIAL_CA_FILE", ""));
     var watch =
         new KubernetesWatch(
-            KubernetesApi.of(environment),
+            ApiServerClient.of(environment),
             Boolean.parseBoolean(environment.get("PHIAL_WATCH_ALL")));
     ControllerMain main = new ControllerMain(nodes, watch, environment, System::nanoTime);
     String port = environment.get("PHIAL_HEALTH_PORT");

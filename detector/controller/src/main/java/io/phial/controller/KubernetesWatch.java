@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 
 /** Follows the cluster with one {@link Reflector} for each kind. Thread-safe once started. */
 final class KubernetesWatch implements AutoCloseable {
-  private final KubernetesApi api;
+  private final ApiServerClient api;
   private final List<Reflector<?>> reflectors = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
   private final List<ObjectCache<? extends Workload>> workloads = new ArrayList<>();
@@ -29,7 +29,7 @@ final class KubernetesWatch implements AutoCloseable {
   private final ObjectCache<Machine> machines;
   private final ObjectCache<Namespace> namespaces;
 
-  KubernetesWatch(KubernetesApi api, boolean watchesAll) {
+  KubernetesWatch(ApiServerClient api, boolean watchesAll) {
     this.api = api;
     for (String kind : List.of("Deployment", "StatefulSet", "DaemonSet")) {
       workloads.add(add("/apis/apps", kind, object -> Service.of(kind, object), _ -> false));

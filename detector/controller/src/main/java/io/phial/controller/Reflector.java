@@ -2,8 +2,8 @@ package io.phial.controller;
 
 import static io.phial.client.access.NodeApi.encoded;
 
+import io.phial.controller.ApiServerClient.StatusException;
 import io.phial.controller.Blindness.Gap;
-import io.phial.controller.KubernetesApi.StatusException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
@@ -28,7 +28,7 @@ final class Reflector<T> implements Runnable {
   final AtomicLong lists = new AtomicLong();
   final AtomicLong silences = new AtomicLong();
   final AtomicLong refusals = new AtomicLong();
-  private final KubernetesApi api;
+  private final ApiServerClient api;
   private final String plural;
   private final String path;
 
@@ -41,7 +41,7 @@ final class Reflector<T> implements Runnable {
   private volatile @Nullable Exception failure;
 
   /** Takes a prefix such as {@code /apis/apps}. */
-  Reflector(KubernetesApi api, String prefix, String kind, ObjectCache<T> cache) {
+  Reflector(ApiServerClient api, String prefix, String kind, ObjectCache<T> cache) {
     this.api = api;
     this.kind = kind;
     this.cache = cache;
@@ -153,8 +153,8 @@ final class Reflector<T> implements Runnable {
     }
   }
 
-  private <R> R call(KubernetesApi.Call<R> call) throws IOException, InterruptedException {
-    return KubernetesApi.retry(
+  private <R> R call(ApiServerClient.Call<R> call) throws IOException, InterruptedException {
+    return ApiServerClient.retry(
         call,
         refusal -> {
           refusals.incrementAndGet();

@@ -95,8 +95,9 @@ final class FakeApiServer implements AutoCloseable {
     });
   }
 
-  KubernetesApi client(Duration timeout) throws IOException {
-    return new KubernetesApi("http://127.0.0.1:" + server.getLocalPort(), Path.of("none"), timeout);
+  ApiServerClient client(Duration timeout) throws IOException {
+    return new ApiServerClient(
+        "http://127.0.0.1:" + server.getLocalPort(), Path.of("none"), timeout);
   }
 
   static String answer(int code, String header, String body) {

@@ -117,8 +117,8 @@ class KubernetesWatchTest {
   })
   void shouldRetryAsClientGoDoes(int code, String header, int requests) throws IOException {
     server.answers.addAll(Collections.nCopies(20, answer(code, header, "{\"message\": \"no\"}")));
-    KubernetesApi api = server.client(LONG);
-    assertThatThrownBy(() -> KubernetesApi.retry(() -> api.list("/" + PODS, _ -> {}), _ -> {}))
+    ApiServerClient api = server.client(LONG);
+    assertThatThrownBy(() -> ApiServerClient.retry(() -> api.list("/" + PODS, _ -> {}), _ -> {}))
         .hasMessageEndingWith(code + ": no");
     assertThat(server.targets).hasSize(requests);
   }
@@ -127,7 +127,7 @@ class KubernetesWatchTest {
   void shouldGiveUpOnAListThatStopsHalfway() throws IOException {
     String whole = answer(200, "", page("", object("a", 1, "")));
     server.answers.add(whole.substring(0, whole.length() - 2));
-    KubernetesApi api = server.client(Duration.ofMillis(200));
+    ApiServerClient api = server.client(Duration.ofMillis(200));
     assertThatThrownBy(() -> api.list("/" + PODS, _ -> {})).isInstanceOf(IOException.class);
   }
 

@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 import tools.jackson.core.JacksonException;
 
 /** Calls the API server with the token of the pod. All calls block. Thread-safe. */
-final class KubernetesApi {
+final class ApiServerClient {
   private static final Path ACCOUNT = Path.of("/var/run/secrets/kubernetes.io/serviceaccount");
 
   /** As in client-go. */
@@ -65,7 +65,7 @@ final class KubernetesApi {
    * @param account has the files {@code token} and {@code ca.crt}, if the server needs them
    * @param timeout how long the server may be silent
    */
-  KubernetesApi(String url, Path account, Duration timeout) throws IOException {
+  ApiServerClient(String url, Path account, Duration timeout) throws IOException {
     this.url = url;
     this.tokenFile = account.resolve("token");
     this.timeout = timeout;
@@ -79,14 +79,14 @@ final class KubernetesApi {
   }
 
   /** Returns the client for the cluster of this pod, or for {@code KUBERNETES_MASTER}. */
-  static KubernetesApi of(Map<String, String> environment) throws IOException {
+  static ApiServerClient of(Map<String, String> environment) throws IOException {
     String host = environment.getOrDefault("KUBERNETES_SERVICE_HOST", "kubernetes.default.svc");
     String own =
         "https://"
             + (host.contains(":") ? "[" + host + "]" : host)
             + ":"
             + environment.getOrDefault("KUBERNETES_SERVICE_PORT", "443");
-    return new KubernetesApi(
+    return new ApiServerClient(
         environment.getOrDefault("KUBERNETES_MASTER", own), ACCOUNT, Duration.ofSeconds(10));
   }
 
