@@ -8,7 +8,6 @@ import io.phial.controller.JobRules.Step;
 import io.phial.controller.Workload.CronJob;
 import io.phial.controller.Workload.Job;
 import io.phial.controller.Workload.Service;
-import io.phial.core.spec.Schedule;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.PodIds;
@@ -90,6 +89,7 @@ final class Reconciler {
   private final String keyOfNodes;
   private final ServiceRules services = new ServiceRules();
   private final MissingSidecars missingSidecars = new MissingSidecars();
+  private final ManagerZone zone = new ManagerZone();
   private final Map<String, Map<String, String>> stored = new HashMap<>();
   private final Map<String, Reported> told = new HashMap<>();
   private final Map<String, Refusal> refusals = new HashMap<>();
@@ -158,6 +158,7 @@ final class Reconciler {
       attempt(node.getKey(), nowMillis, () -> expect(node.getKey(), node.getValue()));
     }
     services.onJobs(cluster);
+    zone.learn(only(CronJob.class, cluster.workloads()));
     Map<String, List<Service>> byName =
         only(Service.class, cluster.workloads()).stream()
             .collect(Collectors.groupingBy(one -> one.name().id()));
@@ -373,6 +374,9 @@ final class Reconciler {
               .filter(one ->
                   !one.name().isAlias() && one.kind() != first.kind() && !group.contains(one))
               .toList();
+      if (services.needsUnreliablePods(first, before, nowMillis)) {
+        services.onUnreliablePods(first, nodesFor(id).unreliablePods(id), nowMillis);
+      }
       expect(id, services.options(id, group, namesakes, cluster, before, nowMillis));
     }
   }
@@ -385,8 +389,7 @@ final class Reconciler {
       Map<String, String> before,
       long nowMillis)
       throws IOException {
-    Schedule schedule = JobRules.schedule(job);
-    Map<String, String> options = JobRules.options(schedule);
+    Map<String, String> options = JobRules.options(job, zone, nowMillis);
     List<Event> events = JobRules.events(job, runs, cluster, nowMillis);
     // Of a job that is new to Phial, only the last result still matters.
     long lastEnd =
@@ -398,7 +401,7 @@ final class Reconciler {
     String given = before.getOrDefault(CURSOR, "");
     long cursor = given.matches("\\d{1,15}") ? Long.parseLong(given) : lastEnd - 1;
     Reported own = told.computeIfAbsent(id, first -> new Reported(cursor, new HashSet<>()));
-    boolean isSameSchedule = before.entrySet().containsAll(options.entrySet());
+    boolean isSameSchedule = JobRules.isSameSchedule(job, before, options);
     options.putAll(job.name().annotations().notes());
     options.put(CURSOR, Long.toString(cursor));
     if (before.isEmpty()) {
@@ -428,13 +431,14 @@ final class Reconciler {
       long afterMillis = reached;
       Event withoutJob =
           JobRules.unseen(cron, runs, afterMillis)
-              .or(() -> JobRules.missed(cron, schedule, afterMillis, nowMillis))
+              .or(() -> JobRules.missed(cron, zone, afterMillis, nowMillis))
               .orElse(null);
       if (withoutJob != null) {
         nodesFor(id).report(id, withoutJob);
         reached = withoutJob.position();
       }
     }
+    options.put("grace", JobRules.backstopGrace(job, zone, reached, nowMillis));
     options.put(CURSOR, Long.toString(reached));
     expect(id, options);
   }
@@ -467,7 +471,7 @@ final class Reconciler {
         .filter(pod -> !pod.isOver())
         .forEach(pod -> pods.put(pod.namespace() + "/" + pod.name(), pod));
     List<String> deleted = new ArrayList<>();
-    List<Pod> reported = new ArrayList<>();
+    Map<Pod, String> reported = new HashMap<>();
     List<Pod> silent = new ArrayList<>();
     List<Pod> unwatched = new ArrayList<>();
     for (PhialApi.DeadPod dead : nodes.deadPods()) {
@@ -476,8 +480,10 @@ final class Reconciler {
         continue;
       }
       Optional<Pod> pod = podsOf(id, pods).findAny();
-      if (pod.isPresent() && (!dead.isSilent() || dead.isUnwatched())) {
-        (dead.isUnwatched() ? unwatched : reported).add(pod.get());
+      if (pod.isPresent() && dead.isUnwatched()) {
+        unwatched.add(pod.get());
+      } else if (pod.isPresent() && !dead.isSilent()) {
+        reported.put(pod.get(), dead.reason());
       } else if (!expectedByOthers.contains(id)
           && pod.stream()
               .allMatch(it ->
