@@ -1,5 +1,6 @@
 package io.phial.controller;
 
+import java.util.Set;
 import static java.time.Duration.ofDays;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMinutes;
@@ -285,6 +286,11 @@ class CronJobRunsTest implements PhialApi {
   @Override
   public List<DeadPod> deadPods() {
     return List.of();
+  }
+
+  @Override
+  public Set<String> unreliablePods(String group) {
+    return Set.of();
   }
 
   @Override
