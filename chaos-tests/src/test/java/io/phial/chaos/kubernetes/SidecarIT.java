@@ -294,7 +294,7 @@ class SidecarIT {
     cluster.helm("dependency build --skip-refresh", web);
     String values =
         cluster.file(
-            "{replicas: 1, phial: {http: 8080/hosts, process: httpd}, image: '"
+            "{replicas: 1, phial: {http: 8080/hosts, process: httpd, readinessProbe: {httpGet: {path: /hosts}}}, image: '"
                 + TestCluster.BUSYBOX
                 + "', command: [sh, -c, '"
                 + SERVE
