@@ -2,7 +2,6 @@ package io.phial.chaos.kubernetes;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -133,13 +132,6 @@ final class TestCluster {
     }
   }
 
-  /** Skips the tests if annotations cannot add a sidecar in this cluster. */
-  void assumeInjection() throws Exception {
-    assumeTrue(
-        kubectl("api-resources").contains("MutatingAdmissionPolicy"),
-        "the cluster has no MutatingAdmissionPolicy");
-  }
-
   /** Returns the machines' names in order. The first one must hold the control plane. */
   List<String> machines() {
     return machines;
@@ -156,6 +148,9 @@ final class TestCluster {
   /** Waits for the nodes, and signs in to their API, whose Service must be a NodePort. */
   void awaitPhial() throws Exception {
     kubectl("-n phial rollout status statefulset/phial");
+    if (kubectl("-n phial get deployments -o name").contains("phial-injector")) {
+      kubectl("-n phial rollout status deployment/phial-injector");
+    }
     String port = get("-n phial service/phial-api").at("/spec/ports/0/nodePort").asText();
     url = "http://" + address(machines.get(0)) + ":" + port;
     String key = get("-n phial secret/phial-token-key").at("/data/key").asText();
