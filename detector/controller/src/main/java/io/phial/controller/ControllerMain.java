@@ -80,7 +80,7 @@ public final class ControllerMain {
       main.endpoints().serve(new InetSocketAddress(Integer.parseInt(port)));
     }
     watch.start();
-    new PodEvents(nodes, KubernetesApi.of(environment)).start();
+    new PodEvents(nodes, ApiServerClient.of(environment)).start();
     while (true) {
       main.beat(main.work());
       Thread.sleep(REST_MILLIS);

@@ -43,11 +43,11 @@ final class PodEvents {
           "ended", new Wording("Normal", "PhialEjectionEnded", "Its own readiness probe decides"));
 
   private final HttpPhialApi nodes;
-  private final KubernetesApi kubernetes;
+  private final ApiServerClient kubernetes;
   private final Map<String, Boolean> done = new LruMap<>(DONE_MAX);
   private long completeMillis;
 
-  PodEvents(HttpPhialApi nodes, KubernetesApi kubernetes) {
+  PodEvents(HttpPhialApi nodes, ApiServerClient kubernetes) {
     this.nodes = nodes;
     this.kubernetes = kubernetes;
   }
@@ -135,7 +135,7 @@ final class PodEvents {
             1);
     try {
       kubernetes.create(base + "/events", event);
-    } catch (KubernetesApi.StatusException e) {
+    } catch (ApiServerClient.StatusException e) {
       if (e.code == 401 || e.code == 429 || e.code >= 500) {
         throw e;
       } else if (e.code != 409) {

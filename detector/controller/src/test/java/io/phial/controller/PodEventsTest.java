@@ -70,7 +70,7 @@ class PodEventsTest {
       var writer =
           new PodEvents(
               new HttpPhialApi(url, "", ""),
-              new KubernetesApi(url, account, Duration.ofSeconds(10)));
+              new ApiServerClient(url, account, Duration.ofSeconds(10)));
       assertThatThrownBy(() -> writer.pass(NOW)).hasMessageContaining("429");
       isBusy = false;
       writer.pass(NOW);
