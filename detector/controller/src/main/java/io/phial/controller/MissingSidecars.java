@@ -53,7 +53,8 @@ final class MissingSidecars {
       List<String> wrong = namespace.sidecars().wrong();
       if (namespace.isEnding()) {
         continue;
-      } else if (!pods.isEmpty()) {
+      }
+      if (!pods.isEmpty()) {
         faults.put(
             namespace.name(),
             "no sidecar: pod "

@@ -256,7 +256,9 @@ class ReconcilerTest implements PhialApi {
     String spec = "spec: {template: {metadata: {annotations: {%s}}}}";
     workloads.put(
         "web",
-        Service.of("Deployment", object("web", "", String.format(Locale.ROOT, spec, inner == null ? "" : inner))));
+        Service.of(
+            "Deployment",
+            object("web", "", String.format(Locale.ROOT, spec, inner == null ? "" : inner))));
     pass(2);
     assertThat(expected.containsKey("shop/web")).isEqualTo(isWatched);
   }
@@ -296,7 +298,10 @@ class ReconcilerTest implements PhialApi {
       throws IOException {
     String spec =
         "spec: {template: {metadata: {annotations: {phial.io/%s: x}}, spec: {restartPolicy: %s}}}";
-    workloads.put("web", Service.of("Deployment", object("web", "", String.format(Locale.ROOT, spec, name, policy))));
+    workloads.put(
+        "web",
+        Service.of(
+            "Deployment", object("web", "", String.format(Locale.ROOT, spec, name, policy))));
     pass(2);
     assertThat(expected.get("shop/_annotations").get("fault")).contains("phial.io/" + name);
   }
