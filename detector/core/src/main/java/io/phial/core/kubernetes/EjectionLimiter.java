@@ -3,8 +3,10 @@ package io.phial.core.kubernetes;
 import io.phial.common.Nanos;
 import io.phial.common.UsageCounts;
 import io.phial.protocol.ClientIds;
+import io.phial.protocol.PodIds;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,6 +38,9 @@ public final class EjectionLimiter {
   /** The controller's count may not show an ejection yet that is younger than this. */
   private static final long COUNT_LAG_NANOS = 5 * Nanos.SECOND;
 
+  /** After Kubernetes' default progress deadline, a rollout has completed or failed. */
+  private static final long ROLLOUT_MILLIS_MAX = 600_000;
+
   static final int PER_TENANT_MAX = 2_000;
   static final int PODS_MAX = 20_000;
 
@@ -55,16 +60,25 @@ public final class EjectionLimiter {
    * @param alive the pods that are heard, and have passed a check since they started
    * @param isPartial whether some of them may be missing
    * @param ready how many pods Kubernetes calls ready, or -1 if no controller says so
+   * @param unready the {@link PodIds#tag tags} of the others
    */
-  public record Group(Set<String> alive, boolean isPartial, int ready) {}
+  public record Group(Set<String> alive, boolean isPartial, int ready, List<String> unready) {}
 
   /**
    * What a pod says when it asks.
    *
    * @param isEjected whether it holds a grant, which may be another node's
    * @param isUnready whether its own probe has taken it out of its Service
+   * @param availableMs how long ago its probe let a rollout count it as available; 0 if never
+   * @param failingMs how long ago that probe made it unready, or would have; 0 if it passes
    */
-  public record Request(String id, State state, boolean isEjected, boolean isUnready) {}
+  public record Request(
+      String id,
+      State state,
+      boolean isEjected,
+      boolean isUnready,
+      long availableMs,
+      long failingMs) {}
 
   /**
    * The answer to a pod. With two zeros, its own probe decides.
@@ -85,6 +99,7 @@ public final class EjectionLimiter {
       long askedNanos,
       @Nullable Grant grant,
       boolean isServing,
+      long availableMs,
       long keptUntilNanos) {
     Sick(Request request, long nowNanos, @Nullable Grant grant, long keptNanos) {
       this(
@@ -93,6 +108,7 @@ public final class EjectionLimiter {
           nowNanos,
           grant,
           !request.isEjected && !request.isUnready,
+          request.availableMs,
           nowNanos + keptNanos);
     }
 
@@ -164,13 +180,28 @@ public final class EjectionLimiter {
     if (!ids.containsAll(group.alive) || sick.stream().anyMatch(it -> it.state != State.DEAD)) {
       return 0;
     }
+    long leftNanos = before == null ? 0 : Math.max(0, before.keptUntilNanos - nowNanos);
+    if (mayCompleteRollout(request, leftNanos > 0, sick, group)) {
+      return 0;
+    }
     // A ready pod that is not among the sick has no sidecar, or one that cannot reach the nodes.
     long serving = sick.stream().filter(Sick::isServing).count();
-    if (!group.isPartial && ready(sick, group, nowNanos) <= serving) {
-      return GRANT_NANOS;
-    }
     // The count may only be late, so that doubt ends nothing early.
-    return before == null ? 0 : Math.max(0, before.keptUntilNanos - nowNanos);
+    return (!group.isPartial && ready(sick, group, nowNanos) <= serving) ? GRANT_NANOS : leftNanos;
+  }
+
+  /**
+   * A rollout completes once all its pods are available together. To keep a young pod must not
+   * bring that about: neither with a pod that is still starting, nor with one that came too late.
+   */
+  private static boolean mayCompleteRollout(
+      Request request, boolean isKept, List<Sick> sick, Group group) {
+    if (request.availableMs - request.failingMs >= ROLLOUT_MILLIS_MAX) {
+      return false;
+    }
+    Set<String> tags = sick.stream().map(it -> PodIds.tag(it.id)).collect(Collectors.toSet());
+    return (!isKept && !tags.containsAll(group.unready))
+        || sick.stream().anyMatch(it -> it.availableMs > 0 && it.availableMs < request.failingMs);
   }
 
   private static String objection(
@@ -188,6 +219,13 @@ public final class EjectionLimiter {
         asker.isOut() ? group.ready == 0 : (group.ready >= 0 && group.ready - unseen < 2);
     if (size < 2 || isLast) {
       return "it is the last ready pod";
+    }
+    Set<String> well = new HashSet<>(group.alive);
+    well.remove(asker.id);
+    others.forEach(it -> well.remove(it.id));
+    if (asker.state == State.FAILING && well.isEmpty()) {
+      // Under overload, all pods fail now and then. Half of them would fail all the time.
+      return "no pod of its group is better";
     }
     Comparator<Sick> order =
         Comparator.comparing(Sick::state).thenComparing(it -> !it.isOut()).thenComparing(Sick::id);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.core.kubernetes.EjectionLimiter.Group;
 import io.phial.core.kubernetes.EjectionLimiter.Request;
 import io.phial.core.kubernetes.EjectionLimiter.State;
+import io.phial.protocol.PodIds;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -69,8 +70,8 @@ class EjectionLimiterTest {
     assertThat(isGranted("a", State.DEAD, -1, "b", "c")).isTrue();
     assertThat(
             ejections.ask(
-                new Request("shop/web/a", State.DEAD, true, false),
-                new Group(Set.of(), true, -1),
+                new Request("shop/web/a", State.DEAD, true, false, 0, 0),
+                new Group(Set.of(), true, -1, List.of()),
                 nowNanos))
         .isEmpty();
     assertThat(isGranted("b", State.DEAD, -1, "c")).isFalse();
@@ -96,8 +97,8 @@ class EjectionLimiterTest {
   void shouldAdoptAGrantOnceTheListIsComplete() {
     assertThat(
             ejections.ask(
-                new Request("shop/web/a", State.DEAD, true, false),
-                new Group(Set.of(), true, 1),
+                new Request("shop/web/a", State.DEAD, true, false, 0, 0),
+                new Group(Set.of(), true, 1, List.of()),
                 nowNanos))
         .isEmpty();
     assertThat(staysEjected("a", 1, "b")).isTrue();
@@ -150,12 +151,43 @@ class EjectionLimiterTest {
   }
 
   @Test
+  void shouldEjectNoPodThatKeepsFailingOnceAllDo() {
+    assertThat(isGranted("a", State.FAILING, 2, "a", "b")).isTrue();
+    assertThat(isGranted("b", State.FAILING, 1, "a", "b")).isFalse();
+    assertThat(isGranted("a", State.FAILING, 1, "a", "b")).isFalse();
+  }
+
+  @Test
+  void shouldKeepNoYoungPodWhileAnotherIsStarting() {
+    var group = new Group(Set.of(), false, 1, List.of(PodIds.tag("starting")));
+    var young = new Request("shop/web/a", State.DEAD, false, false, 14_000, 0);
+    assertThat(ejections.ask(young, group, nowNanos).orElseThrow().keepMs()).isZero();
+    assertThat(ask(young, 1).keepMs()).isPositive();
+    assertThat(ejections.ask(young, group, nowNanos).orElseThrow().keepMs())
+        .as("if that came during the outage")
+        .isPositive();
+    var old = new Request("shop/db/a", State.DEAD, false, false, 3_600_000, 0);
+    assertThat(ejections.ask(old, group, nowNanos).orElseThrow().keepMs()).isPositive();
+  }
+
+  @Test
+  void shouldKeepNoYoungPodsThatWereNeverAvailableTogether() {
+    var second = new Request("shop/web/b", State.DEAD, false, false, 14_000, 0);
+    assertThat(ask(second, -1).keepMs()).isPositive();
+    assertThat(ask(new Request("shop/web/a", State.DEAD, false, true, 84_000, 44_000), -1).keepMs())
+        .isZero();
+    assertThat(ask(new Request("shop/web/a", State.DEAD, false, true, 84_000, 4_000), -1).keepMs())
+        .isPositive();
+  }
+
+  @Test
   void shouldLetNoTenantUseUpTheTable() {
-    Group group = new Group(Set.of("x", "y"), false, -1);
+    Group group = new Group(Set.of("x", "y"), false, -1, List.of());
     for (int i = 0; i < 11 * EjectionLimiter.PER_TENANT_MAX; i++) {
       var decision =
           ejections
-              .ask(new Request("flood/" + i + "/a", State.DEAD, false, false), group, nowNanos)
+              .ask(
+                  new Request("flood/" + i + "/a", State.DEAD, false, false, 0, 0), group, nowNanos)
               .orElseThrow();
       assertThat(decision.grantMs() > 0).isEqualTo(i < EjectionLimiter.PER_TENANT_MAX);
     }
@@ -163,7 +195,7 @@ class EjectionLimiterTest {
     ejections.sweep(nowNanos + EjectionLimiter.GRANT_NANOS);
     assertThat(
             ejections
-                .ask(new Request("flood/new/a", State.DEAD, false, false), group, nowNanos)
+                .ask(new Request("flood/new/a", State.DEAD, false, false, 0, 0), group, nowNanos)
                 .orElseThrow()
                 .grantMs())
         .isPositive();
@@ -211,9 +243,10 @@ class EjectionLimiterTest {
           assertThat(out).as("seed %s at %s", seed, second).isLessThanOrEqualTo(pods.size() / 2);
         }
         if (!isLossy && second - changedAt > 9) {
+          int wanted = pods.containsValue(State.WELL) ? sick.size() : pods.size() - alive.length;
           assertThat(out)
               .as("seed %s at %s", seed, second)
-              .isEqualTo(alive.length == 0 ? 0 : Math.min(sick.size(), pods.size() / 2));
+              .isEqualTo(alive.length == 0 ? 0 : Math.min(wanted, pods.size() / 2));
         }
         excessSeconds = out > pods.size() / 2 ? excessSeconds + 1 : 0;
         excessSeconds = shrunkAt == second ? 0 : excessSeconds;
@@ -231,7 +264,8 @@ class EjectionLimiterTest {
   }
 
   private long keptMillis(String pod, boolean isUnready, int ready, String... alive) {
-    return ask(new Request("shop/web/" + pod, State.DEAD, false, isUnready), ready, alive).keepMs();
+    return ask(new Request("shop/web/" + pod, State.DEAD, false, isUnready, 0, 0), ready, alive)
+        .keepMs();
   }
 
   private boolean staysEjected(String pod, int ready, String... alive) {
@@ -240,11 +274,13 @@ class EjectionLimiterTest {
 
   private boolean isGranted(
       String pod, State state, boolean isEjected, int ready, String... alive) {
-    return ask(new Request("shop/web/" + pod, state, isEjected, false), ready, alive).grantMs() > 0;
+    return ask(new Request("shop/web/" + pod, state, isEjected, false, 0, 0), ready, alive)
+            .grantMs()
+        > 0;
   }
 
   private EjectionLimiter.Decision ask(Request request, int ready, String... alive) {
     Set<String> ids = Set.of(alive).stream().map("shop/web/"::concat).collect(Collectors.toSet());
-    return ejections.ask(request, new Group(ids, false, ready), nowNanos).orElseThrow();
+    return ejections.ask(request, new Group(ids, false, ready, List.of()), nowNanos).orElseThrow();
   }
 }

@@ -16,7 +16,7 @@ class EjectionTableTest {
   private final EjectionTable table = new EjectionTable();
 
   private boolean changes(String id, State state, Decision decision, long at) {
-    return table.put(id, table.after(new Request(id, state, false, false), decision, at), at);
+    return table.put(id, table.after(new Request(id, state, false, false, 0, 0), decision, at), at);
   }
 
   @Test

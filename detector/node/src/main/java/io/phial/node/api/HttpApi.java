@@ -228,7 +228,14 @@ public final class HttpApi {
           var state = EjectionLimiter.State.valueOf(word.toUpperCase(Locale.ROOT));
           boolean isEjected = Boolean.parseBoolean(parameters.get("ejected"));
           boolean isUnready = Boolean.parseBoolean(parameters.get("unready"));
-          var asked = new EjectionLimiter.Request(id, state, isEjected, isUnready);
+          var asked =
+              new EjectionLimiter.Request(
+                  id,
+                  state,
+                  isEjected,
+                  isUnready,
+                  Long.parseLong(parameters.getOrDefault("available-ms", "0")),
+                  Long.parseLong(parameters.getOrDefault("failing-ms", "0")));
           json(
               queue,
               request,

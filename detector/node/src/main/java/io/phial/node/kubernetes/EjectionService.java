@@ -22,10 +22,12 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -137,8 +139,15 @@ public final class EjectionService {
     Expectation expected = expectations.groups().get(id);
     ControllerStatus management = expected == null ? null : expected.management();
     var group =
-        new EjectionLimiter.Group(
-            alive, list.partial(), management == null ? -1 : management.ready());
+        management == null
+            ? new EjectionLimiter.Group(alive, list.partial(), -1, List.of())
+            : new EjectionLimiter.Group(
+                alive,
+                list.partial(),
+                management.ready(),
+                Stream.of(management.unready().split(",", -1))
+                    .filter(it -> !it.isEmpty())
+                    .toList());
     Optional<Decision> decision = ejections.ask(request, group, System.nanoTime());
     decision.ifPresent(it -> recorder.onDecision(request, it));
     return decision

@@ -854,6 +854,14 @@ paths:
           in: query
           description: The pod's own probe has taken it out of its Service.
           schema: {type: boolean, default: false}
+        - name: available-ms
+          in: query
+          description: How long ago that probe let a rollout count the pod as available. 0 if it never did.
+          schema: {type: integer, minimum: 0, maximum: 2147483647, default: 0}
+        - name: failing-ms
+          in: query
+          description: How long ago that probe made the pod unready, or would have. 0 while it passes.
+          schema: {type: integer, minimum: 0, maximum: 2147483647, default: 0}
       responses:
         '200':
           description: The decision.
