@@ -98,7 +98,7 @@ The template rejects unknown settings. The phial chart hands these templates to 
     preStop:
       # Announces the shutdown, so that your program becomes LEFT instead of DEAD.
       exec:
-        command: [java, -Xmx8m, -XX:TieredStopAtLevel=1, -XX:+UseSerialGC, -XX:-UsePerfData, -cp, /opt/phial/phial-agent.jar, io.phial.agent.PreStopHook]
+        command: {{ include "phial.agent.command" "PreStopHook" }}
   resources:
     {{- if $agent.resources }}
     {{- toYaml $agent.resources | nindent 4 }}
@@ -133,8 +133,13 @@ The sidecar's probes, for a health port. The program starts once the sidecar lis
 One answer decides on readiness, but a sidecar on a busy Kubernetes node gets time for it.
 */}}
 {{- define "phial.agent.ownProbes" -}}
-startupProbe: {httpGet: {path: /livez, port: {{ . }}}, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 300}
+startupProbe: {exec: {command: {{ include "phial.agent.command" "StartupProbe" }}}, periodSeconds: 1, timeoutSeconds: 60, failureThreshold: 10}
 readinessProbe: {httpGet: {path: /readyz, port: {{ . }}}, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 1}
+{{- end -}}
+
+{{/* Runs one of the agent's small classes. */}}
+{{- define "phial.agent.command" -}}
+[java, -Xmx8m, -XX:TieredStopAtLevel=1, -XX:+UseSerialGC, -XX:-UsePerfData, -cp, /opt/phial/phial-agent.jar, io.phial.agent.{{ . }}]
 {{- end -}}
 
 {{/* For a health port: the handler of a probe that goes through the sidecar, and the seconds that its timeout gains. */}}

@@ -436,7 +436,7 @@ class ChartTest {
         .isEqualTo("5 1 HTTP  8080 2 /a%20b\nK: $$(A)");
     assertThat(Manifests.named(env, "POD_MIN_READY_SECONDS").path("value").asText())
         .isEqualTo("20");
-    assertThat(web.agent().at("/startupProbe/httpGet/port").asInt()).isEqualTo(7172);
+    assertThat(web.agent().at("/startupProbe/exec/command").toString()).contains("StartupProbe");
     assertThatThrownBy(() -> web(CA, "phial: {readinessProbe: {httpGet: {port: http}}}"))
         .hasMessageContaining("a number as its port");
   }

@@ -38,9 +38,13 @@ class TwinIT {
       "env: [{name: RELEASE, value: good}], readinessProbe: {httpGet: {path: /ready, port: 8080}, "
           + "periodSeconds: 2, failureThreshold: 5, initialDelaySeconds: %d},";
 
-  /** A bad release fails after 8 s. A slow one passes its probe 12 s before it can work. */
+  /**
+   * A bad release fails after 8 s, and a late one starts 25 s before that. A slow one passes its
+   * probe 12 s before it can work.
+   */
   private static final String SCRIPT =
-      Manifests.SERVE
+      "case $RELEASE in *late*) sleep 25;; esac; "
+          + Manifests.SERVE
           + "case $RELEASE in slow*) sleep 12;; esac; touch work; "
           + "case $RELEASE in bad*) sleep 8; rm work ready;; esac; "
           + Manifests.WAIT;
@@ -55,8 +59,14 @@ class TwinIT {
     ALL_SICK,
     BAD_RELEASE,
     BAD_RECREATE,
+    /** Each pod is available for a time, but never all together. */
+    BAD_LATE,
     SLOW_START,
     RESTART;
+
+    boolean isBad() {
+      return name().startsWith("BAD");
+    }
 
     String workload(boolean ejects) {
       return name().toLowerCase(Locale.ROOT).replace('_', '-') + (ejects ? "-phial" : "-plain");
@@ -89,7 +99,9 @@ class TwinIT {
   void shouldDoNoWorseWithNodes() throws Exception {
     await(
         "a sidecar in each pod that asks for one",
-        () -> cluster.api("/v1/clients?prefix=shop/&verdict=ALIVE").path("clients").size() >= 21);
+        () ->
+            cluster.api("/v1/clients?prefix=shop/&verdict=ALIVE").path("clients").size()
+                >= 3 * Event.values().length);
     playAll("with nodes");
   }
 
@@ -120,7 +132,7 @@ class TwinIT {
     for (List<Event> together :
         List.of(
             List.of(Event.ONE_SICK, Event.TWO_SICK, Event.ALL_SICK, Event.RESTART),
-            List.of(Event.BAD_RELEASE, Event.BAD_RECREATE, Event.SLOW_START))) {
+            List.of(Event.BAD_RELEASE, Event.BAD_RECREATE, Event.BAD_LATE, Event.SLOW_START))) {
       List<Future<Outcome>> outcomes = new ArrayList<>();
       try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
         for (Event event : together) {
@@ -140,10 +152,15 @@ class TwinIT {
     String line = title + ", " + event + ": with Phial " + phial + ", without " + plain;
     System.out.println(line);
     softly.assertThat(phial.failed).as(line).isLessThanOrEqualTo(plain.failed + NOISE);
-    boolean isBad = event == Event.BAD_RELEASE || event == Event.BAD_RECREATE;
-    softly.assertThat(List.of(phial.isRolledOut, plain.isRolledOut)).as(line).containsOnly(!isBad);
-    boolean isKept = event == Event.ALL_SICK && title.equals("with nodes");
-    softly.assertThat(phial.ready).as(line).isEqualTo(isKept ? 3 : plain.ready);
+    softly
+        .assertThat(List.of(phial.isRolledOut, plain.isRolledOut))
+        .as(line)
+        .containsOnly(!event.isBad());
+    boolean mayKeep = title.equals("with nodes");
+    if (!mayKeep || event != Event.BAD_LATE) {
+      int ready = (mayKeep && event == Event.ALL_SICK) ? 3 : plain.ready;
+      softly.assertThat(phial.ready).as(line).isEqualTo(ready);
+    }
   }
 
   private Outcome play(Event event, String workload) throws Exception {
@@ -156,11 +173,12 @@ class TwinIT {
         case TWO_SICK -> exec(pods.subList(0, 2), "killall -STOP httpd");
         case ALL_SICK -> exec(pods, "rm /tmp/ready /tmp/work");
         case BAD_RELEASE, BAD_RECREATE -> release(workload, "bad" + startMillis);
+        case BAD_LATE -> release(workload, "bad-late" + startMillis);
         case SLOW_START -> release(workload, "slow" + startMillis);
         case RESTART -> exec(pods.subList(0, 1), "kill 1");
       }
       // The same number of requests for both twins makes their failures comparable.
-      boolean isRelease = event.name().matches("BAD.*|SLOW.*");
+      boolean isRelease = event.isBad() || event == Event.SLOW_START;
       awaitRequests(traffic, isRelease ? 900 : 300);
       int ready = cluster.ready(workload).size();
       boolean isRolledOut = !isRelease || wasRolledOut(workload);
@@ -211,6 +229,7 @@ class TwinIT {
         switch (event) {
           case BAD_RELEASE -> "minReadySeconds: 25,";
           case BAD_RECREATE -> "minReadySeconds: 25, strategy: {type: Recreate},";
+          case BAD_LATE -> "strategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 2}},";
           case SLOW_START -> "strategy: {rollingUpdate: {maxSurge: 3, maxUnavailable: 0}},";
           default -> "";
         };

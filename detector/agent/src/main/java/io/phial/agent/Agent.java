@@ -77,10 +77,11 @@ final class Agent implements AutoCloseable {
             ? new PushedBeatWatch(
                 System::nanoTime, PUSH_TIMEOUT_INTERVALS * config.interval().toNanos())
             : null;
-    this.readiness = config.ejects() ? new ReadinessEndpoints(config, proc, log) : null;
+    List<ProgramWatch> watches = watches(config, proc, push);
+    this.readiness = config.ejects() ? new ReadinessEndpoints(config, proc, watches, log) : null;
     this.reporter =
         new LivenessReporter(
-            watches(config, proc, push),
+            watches,
             push,
             startCount ->
                 new SdkSender(config, incarnation.updateAndGet(Agent::nextIncarnation), log),

@@ -58,6 +58,7 @@ import org.jspecify.annotations.Nullable;
  * @param healthPort 0 for none
  * @param poll the time between background queries for the program's own group
  * @param endingFile what the {@link PreStopHook} writes; empty unless the agent is a sidecar
+ * @param isJob whether its pod belongs to a Job
  * @param credentials the token and the trusted certificates
  */
 record AgentConfig(
@@ -88,6 +89,7 @@ record AgentConfig(
     int healthPort,
     Duration poll,
     String endingFile,
+    boolean isJob,
     Credentials credentials) {
   private static final String TOKEN = AgentOption.PREFIX + "TOKEN";
   private static final Pattern HTTP = Pattern.compile("(\\d{1,5})(/[!-~]{0,4000})?");
@@ -242,6 +244,7 @@ record AgentConfig(
           ownPort(AgentOption.HEALTH_PORT),
           duration(AgentOption.POLL, "100ms", "1m"),
           environment.getOrDefault(PreStopHook.VARIABLE, ""),
+          isJob(environment),
           credentials);
     }
 
@@ -308,13 +311,17 @@ record AgentConfig(
           : duration(AgentOption.START_LIMIT, "1s", "24h");
     }
 
+    private static boolean isJob(Map<String, String> environment) {
+      return !environment.getOrDefault("KUBERNETES_JOB_NAME", "").isEmpty();
+    }
+
     // The kubelet polls containers once a second, so it may need seconds to stop a sidecar. Only
     // a Job waits that long: other programs must be DEAD within a second.
     private Duration exitWait(Map<String, String> environment) {
       if (!text(AgentOption.EXIT_WAIT).isEmpty()) {
         return duration(AgentOption.EXIT_WAIT, "0s", "1m");
       }
-      if (!environment.getOrDefault("KUBERNETES_JOB_NAME", "").isEmpty()) {
+      if (isJob(environment)) {
         return Duration.ofSeconds(10);
       }
       return Duration.ofMillis(environment.containsKey("KUBERNETES_SERVICE_HOST") ? 500 : 0);

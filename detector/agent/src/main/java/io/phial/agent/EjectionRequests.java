@@ -3,11 +3,13 @@ package io.phial.agent;
 import io.phial.client.access.AccessErrorText;
 import io.phial.client.access.NodeApi;
 import io.phial.client.access.NodeList;
+import io.phial.common.Nanos;
 import io.phial.protocol.ProtocolTimes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.nio.charset.StandardCharsets;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +26,8 @@ final class EjectionRequests {
     this.config = config;
   }
 
-  EjectionLease.Grant ask(String state, boolean isEjected, boolean isUnready) throws IOException {
+  EjectionLease.Grant ask(String state, boolean isEjected, Readiness.ProbeStatus probe)
+      throws IOException {
     NodeApi node = preferred;
     preferred = null;
     if (node == null) {
@@ -37,13 +40,15 @@ final class EjectionRequests {
     String id = NodeApi.encoded(config.id());
     HttpURLConnection request =
         node.request(
-            "/v1/ejections/"
-                + id
-                + "?state="
-                + state
-                + "&ejected="
-                + isEjected
-                + (isUnready ? "&unready=true" : ""),
+            String.format(
+                Locale.ROOT,
+                "/v1/ejections/%s?state=%s&ejected=%b&unready=%b&available-ms=%d&failing-ms=%d",
+                id,
+                state,
+                isEjected,
+                probe.isUnready(),
+                millis(probe.availableNanos()),
+                millis(probe.failingNanos())),
             ProtocolTimes.EJECTION_ANSWER_MILLIS);
     request.setRequestMethod("PUT");
     if (request.getResponseCode() != 200) {
@@ -60,5 +65,9 @@ final class EjectionRequests {
       return new EjectionLease.Grant(
           Long.parseLong(grant.group(1)), keep.find() ? Long.parseLong(keep.group(1)) : 0);
     }
+  }
+
+  private static int millis(long nanos) {
+    return Math.clamp(nanos / Nanos.MILLI, 0, Integer.MAX_VALUE);
   }
 }

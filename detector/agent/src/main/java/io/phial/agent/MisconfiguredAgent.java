@@ -32,7 +32,7 @@ final class MisconfiguredAgent {
     problems.forEach(err::println);
     try (var readiness =
             config.ejects()
-                ? new ReadinessEndpoints(config, Path.of("/proc"), new Log(err))
+                ? new ReadinessEndpoints(config, Path.of("/proc"), List.of(), new Log(err))
                 : null;
         StatusHttpServer server = config.healthPort() == 0 ? null : bind(config, readiness)) {
       if (readiness != null) {
@@ -61,9 +61,10 @@ final class MisconfiguredAgent {
 
   /**
    * Registers a sidecar's program as DEAD, because nobody reads the log of a pod that looks well.
+   * Not so for a Job, whose success would then page.
    */
   static void report(String problem, AgentConfig config, RegistrationFailureLog unregistered) {
-    if (config.endingFile().isEmpty()) {
+    if (config.endingFile().isEmpty() || config.isJob()) {
       return;
     }
     // The query of a check may hold a secret.

@@ -25,6 +25,8 @@ final class PortWatch implements ProgramWatch {
   private final Duration timeout;
   private final boolean refusedIsGone;
   private final PodProbe probe;
+  private final PodProbe.Call call;
+  private SharedCall<WatchResult> calls = new SharedCall<>();
   private boolean served;
 
   /**
@@ -42,11 +44,22 @@ final class PortWatch implements ProgramWatch {
     this.http = path == null ? null : new HttpCheck(port, path, probe);
     this.timeout = timeout;
     this.refusedIsGone = refusedIsGone;
+    this.call = new PodProbe.Call(port, path, timeout, probe);
+  }
+
+  /**
+   * If both make the same call, they never make it at once. A program that answers one request at a
+   * time could otherwise miss the timeout of its probe because of the agent.
+   */
+  void shareCallsWith(PortWatch other) {
+    if (call.equals(other.call)) {
+      calls = other.calls;
+    }
   }
 
   @Override
   public WatchResult look() {
-    WatchResult seen = ask();
+    WatchResult seen = calls.get(this::ask);
     if (seen.is(WatchResult.State.ALIVE)) {
       served = true;
       return seen;
@@ -58,7 +71,7 @@ final class PortWatch implements ProgramWatch {
       return WatchResult.silent(seen.detail());
     }
     pause();
-    if (!ask().is(WatchResult.State.ABSENT)) {
+    if (!calls.get(this::ask).is(WatchResult.State.ABSENT)) {
       return WatchResult.silent("port " + port + " was briefly closed");
     }
     served = false;

@@ -25,7 +25,7 @@ final class ProbeRunner implements AutoCloseable {
   private CompletableFuture<Answer> latest = CompletableFuture.completedFuture(new Answer(503, ""));
   private long ranNanos;
 
-  ProbeRunner(AgentConfig config, Path proc, Readiness readiness) {
+  ProbeRunner(AgentConfig config, Path proc, List<ProgramWatch> checks, Readiness readiness) {
     this.readiness = readiness;
     PodProbe.Call call = config.readiness().call();
     this.isRouted = call != null;
@@ -35,6 +35,13 @@ final class ProbeRunner implements AutoCloseable {
             : List.of(
                 new PortWatch(
                     call.port(), call.path(), call.timeout(), config.refusedIsGone(), call.way()));
+    for (ProgramWatch own : watches) {
+      for (ProgramWatch check : checks) {
+        if (own instanceof PortWatch port && check instanceof PortWatch other) {
+          port.shareCallsWith(other);
+        }
+      }
+    }
   }
 
   void start() {

@@ -10,20 +10,21 @@ final class ProbeVerdict {
   private final PodReadiness probe;
   private boolean isPassing;
   private int againstInARow;
-  private long passingSinceNanos;
+  private long changedNanos;
   private boolean wasAvailable;
+  private long availableNanos;
 
   ProbeVerdict(PodReadiness probe) {
     this.probe = probe;
   }
 
   void onResult(boolean hasPassed, long nowNanos) {
-    wasAvailable = wasAvailable(nowNanos);
+    noteAvailability(nowNanos);
     againstInARow = hasPassed == isPassing ? 0 : againstInARow + 1;
     if (againstInARow >= (isPassing ? probe.failures() : probe.successes())) {
       againstInARow = 0;
       isPassing = hasPassed;
-      passingSinceNanos = nowNanos;
+      changedNanos = nowNanos;
     }
   }
 
@@ -43,7 +44,24 @@ final class ProbeVerdict {
    * any other in its Service would let a bad release roll on.
    */
   boolean wasAvailable(long nowNanos) {
-    return wasAvailable
-        || (isPassing && nowNanos - passingSinceNanos >= probe.minReady().toNanos());
+    noteAvailability(nowNanos);
+    return wasAvailable;
+  }
+
+  /** Returns how long ago it first was, or 0 if it has not been. */
+  long availableNanos(long nowNanos) {
+    return wasAvailable(nowNanos) ? nowNanos - availableNanos : 0;
+  }
+
+  /** Returns for how long the probe of a program that was available has failed. */
+  long failingNanos(long nowNanos) {
+    return (wasAvailable && !isPassing) ? nowNanos - changedNanos : 0;
+  }
+
+  private void noteAvailability(long nowNanos) {
+    if (!wasAvailable && isPassing) {
+      availableNanos = changedNanos + probe.minReady().toNanos();
+      wasAvailable = nowNanos - availableNanos >= 0;
+    }
   }
 }

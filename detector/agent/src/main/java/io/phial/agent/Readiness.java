@@ -80,8 +80,20 @@ final class Readiness {
         : new Answer(200, lease.note() + "\n");
   }
 
-  /** Returns whether the pod's own probe keeps it out of its Service. */
-  synchronized boolean isUnready() {
+  /**
+   * What the nodes need to know of the pod's own probe.
+   *
+   * @param isUnready whether it keeps the pod out of its Service
+   */
+  record ProbeStatus(boolean isUnready, long availableNanos, long failingNanos) {}
+
+  synchronized ProbeStatus probeStatus() {
+    long nowNanos = clock.getAsLong();
+    return new ProbeStatus(
+        isUnready(), verdict.availableNanos(nowNanos), verdict.failingNanos(nowNanos));
+  }
+
+  private boolean isUnready() {
     return !verdict.isPassing() && !isRecovering && !isKept();
   }
 

@@ -4,6 +4,7 @@ import io.phial.agent.StatusHttpServer.Handler;
 import io.phial.client.access.DaemonThreads;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 
 /** Connects {@link Readiness} to the checks, the nodes and the kubelet. */
@@ -14,8 +15,12 @@ final class ReadinessEndpoints implements AutoCloseable {
   private final ProbeRunner probe;
   private final DueChecks checks;
 
-  /** Until it gets {@linkplain #onCheck checks}, it asks no node and follows the pod's probe. */
-  ReadinessEndpoints(AgentConfig config, Path proc, Log log) {
+  /**
+   * Until it gets {@linkplain #onCheck checks}, it asks no node and follows the pod's probe.
+   *
+   * @param watches those of the agent's checks
+   */
+  ReadinessEndpoints(AgentConfig config, Path proc, List<ProgramWatch> watches, Log log) {
     this.config = config;
     this.requests = new EjectionRequests(config);
     var lease =
@@ -26,12 +31,12 @@ final class ReadinessEndpoints implements AutoCloseable {
             System::nanoTime,
             log);
     this.readiness = new Readiness(config.readiness(), lease, System::nanoTime);
-    this.probe = new ProbeRunner(config, proc, readiness);
+    this.probe = new ProbeRunner(config, proc, watches, readiness);
     this.checks = new DueChecks(config);
   }
 
   private EjectionLease.Grant ask(String state, boolean isEjected) throws IOException {
-    return requests.ask(state, isEjected, readiness.isUnready());
+    return requests.ask(state, isEjected, readiness.probeStatus());
   }
 
   /** Returns the paths that the kubelet calls. */

@@ -14,10 +14,12 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
@@ -62,6 +64,34 @@ class ReadinessEndpointsTest {
         program.stop(0);
       }
     }
+  }
+
+  @Test
+  void shouldLetTheProgramStartOnceThePortIsOpenOrInTheEnd() throws Exception {
+    assertThat(StartupProbe.await("127.0.0.1", port, Duration.ofMillis(100))).isFalse();
+    HttpServer open = program();
+    assertThat(StartupProbe.await("127.0.0.1", port, Duration.ofMinutes(1))).isTrue();
+    open.stop(0);
+  }
+
+  @Test
+  void shouldMakeOneCallForACheckAndAProbeAtTheSameTime() throws Exception {
+    HttpServer program = program();
+    ready = new CompletableFuture<>();
+    var check = new PortWatch(port, "/ready", Duration.ofMinutes(1), true, PodProbe.NONE);
+    var probe = new PortWatch(port, "/ready", Duration.ofMinutes(1), true, PodProbe.NONE);
+    probe.shareCallsWith(check);
+    Thread.startVirtualThread(check::look);
+    probed.acquire();
+    var result = new FutureTask<>(probe::look);
+    Thread prober = Thread.ofPlatform().start(result);
+    while (prober.getState() != Thread.State.WAITING && probed.availablePermits() == 0) {
+      Thread.onSpinWait();
+    }
+    ready.complete(200);
+    assertThat(result.get().is(WatchResult.State.ALIVE)).isTrue();
+    assertThat(probed.availablePermits()).isZero();
+    program.stop(0);
   }
 
   private Agent agent(String probe) throws Exception {

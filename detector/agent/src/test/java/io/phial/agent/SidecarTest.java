@@ -8,8 +8,10 @@ import io.phial.protocol.PodIds;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -107,6 +109,20 @@ class SidecarTest {
         agent.getOutputStream().write("OK\n".getBytes(US_ASCII));
       }
       told.get();
+    }
+  }
+
+  @Test
+  void shouldNotFailAJobForAWrongSetting() throws Exception {
+    try (var node = ServerSocketChannel.open()) {
+      node.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+          .configureBlocking(false);
+      environment.put("PHIAL_AGENT_NODES", "127.0.0.1:" + node.socket().getLocalPort());
+      environment.putAll(Map.of("PHIAL_AGENT_FAILURES", "many", "KUBERNETES_JOB_NAME", "backup"));
+      var refused = catchThrowableOfType(AgentConfig.Refused.class, () -> load("backup-x2x4z"));
+      var log = new RegistrationFailureLog(new Log(System.err), 0);
+      MisconfiguredAgent.report(refused.problems().get(0), refused.rest(), log);
+      assertThat(node.accept()).isNull();
     }
   }
 

@@ -66,7 +66,7 @@ final class PodPatch {
     Map<String, String> variables = variables();
     if (annotations.text("eject").equals("true")) {
       variables.put("POD_READINESS", "none");
-      if (annotations.fatal().isEmpty() && checkedPort().matches("[0-9]+")) {
+      if (annotations.fatal().isEmpty() && checkedPort().matches("[0-9]+") && hasOwnHealthPort()) {
         addEjection(sidecar, variables);
         variables.put("POD_MIN_READY_SECONDS", Integer.toString(minReadySeconds.getAsInt()));
       }
@@ -154,12 +154,21 @@ final class PodPatch {
         .orElse("");
   }
 
+  /**
+   * Without a port of its own, the probe would get the answer of another program, or none. The
+   * agent then says what is wrong, and the pod keeps its probe.
+   */
+  private boolean hasOwnHealthPort() {
+    return annotations.has("health-port")
+        ? !annotations.text("health-port").equals(checkedPort())
+        : !pod.at("/spec/hostNetwork").asBoolean(false);
+  }
+
   private void addEjection(ObjectNode sidecar, Map<String, String> variables) {
     String health = annotations.values().getOrDefault("health-port", freePort());
     variables.put("PHIAL_AGENT_HEALTH_PORT", health);
-    for (var probe : template.probes().properties()) {
-      sidecar.set(probe.getKey(), withPort(probe.getValue().asObject(), health));
-    }
+    sidecar.setAll(template.probes().deepCopy());
+    sidecar.set("readinessProbe", withPort(sidecar.withObjectProperty("readinessProbe"), health));
     Optional<ContainerProbe> routed =
         probesOfCheckedPort().filter(ContainerProbe::isReadiness).findFirst();
     routed.ifPresent(own -> {

@@ -71,6 +71,8 @@ public record SidecarAnnotations(Map<String, String> values, List<String> wrong)
       case "agent-port" -> fits && !declares(pod.at("/spec/containers"), text);
       case "health-port" ->
           text.matches("[1-9][0-9]{0,4}")
+              // The sidecar is not root.
+              && Integer.parseInt(text) >= 1_024
               && Integer.parseInt(text) < 65_536
               && !declares(pod.at("/spec/containers"), text);
       default ->

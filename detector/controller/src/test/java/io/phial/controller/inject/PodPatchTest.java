@@ -29,7 +29,7 @@ class PodPatchTest {
             securityContext: {runAsUser: 1000}
             resources: {requests: {cpu: 0.01, memory: 40Mi}, limits: {memory: 160Mi}}
           volumes: [{name: phial-agent-access}]
-          probes: {readinessProbe: {httpGet: {path: /readyz}}, startupProbe: {httpGet: {path: /livez}}}
+          probes: {readinessProbe: {httpGet: {path: /readyz}}, startupProbe: {exec: {}}}
           route: {httpGet: {path: /probe}, timeoutSeconds: 4}
           preStop: {sleep: {seconds: 5}}
           caAnnotation: ca/phial
@@ -135,7 +135,11 @@ class PodPatchTest {
           """
           eject=true | containers: [{readinessProbe: {tcpSocket: {port: 80}, timeoutSeconds: 2, periodSeconds: 7, initialDelaySeconds: 9}}] | /spec/containers/0/readinessProbe | {httpGet: {path: /probe, port: 7172}, timeoutSeconds: 6, periodSeconds: 7, initialDelaySeconds: 9}
           eject=true tcp=80 | containers: [{readinessProbe: {tcpSocket: {port: 80}}}, {readinessProbe: {tcpSocket: {port: 80}}}] | /spec/containers/1/readinessProbe | {tcpSocket: {port: 80}}
-          eject=true health-port=9 | PROBED | /spec/initContainers/0/startupProbe | {httpGet: {path: /livez, port: 9}}
+          eject=true health-port=9000 | PROBED | /spec/initContainers/0/readinessProbe | {httpGet: {path: /readyz, port: 9000}}
+          eject=true | PROBED | /spec/initContainers/0/startupProbe | {exec: {}}
+          eject=true health-port=9 | PROBED | /spec/containers/0/readinessProbe | {httpGet: {port: 80}}
+          eject=true tcp=8080 health-port=8080 | | /spec/initContainers/0/startupProbe |
+          eject=true | hostNetwork: true, containers: [{readinessProbe: {tcpSocket: {port: 80}}}] | /spec/containers/0/readinessProbe | {tcpSocket: {port: 80}}
           eject=true typo=a | PROBED | /spec/containers/0/readinessProbe | {httpGet: {port: 80}}
           eject=true | | /spec/initContainers/0/readinessProbe |
           inject=true | PROBED | /spec/initContainers/0/startupProbe |
