@@ -175,7 +175,7 @@ class TwinIT {
         case BAD_RELEASE, BAD_RECREATE -> release(workload, "bad" + startMillis);
         case BAD_LATE -> release(workload, "bad-late" + startMillis);
         case SLOW_START -> release(workload, "slow" + startMillis);
-        case RESTART -> exec(pods.subList(0, 1), "kill 1");
+        case RESTART -> exec(pods.subList(0, 1), "(sleep 1; kill 1) >/dev/null 2>&1 &");
       }
       // The same number of requests for both twins makes their failures comparable.
       boolean isRelease = event.isBad() || event == Event.SLOW_START;

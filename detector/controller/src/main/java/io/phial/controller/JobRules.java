@@ -146,6 +146,10 @@ final class JobRules {
       List<Pod> pods = cluster.podsOf(run);
       if (run.endMillis() > 0) {
         events.add(end(run, pods));
+      } else if (run.deletedMillis() > 0
+          && owner instanceof CronJob cron
+          && hasSucceededUnseen(run, cron, runs)) {
+        events.add(new Event(run.uid(), Step.END, cron.succeededMillis(), ""));
       } else if (run.deletedMillis() > 0) {
         if (run.isOfCronJob()
             && nowMillis - run.deletedMillis() > DELETED_MILLIS
@@ -173,6 +177,17 @@ final class JobRules {
     }
     events.sort(Comparator.comparingLong(Event::position));
     return events;
+  }
+
+  /**
+   * A Job can end and go while no watch is open. Its CronJob then has a success of no other Job.
+   */
+  private static boolean hasSucceededUnseen(Job run, CronJob owner, List<Job> runs) {
+    return owner.succeededMillis() >= run.createdMillis()
+        && owner.succeededMillis() <= run.deletedMillis()
+        && runs.stream()
+            .noneMatch(
+                other -> other.failure().isEmpty() && other.endMillis() >= run.createdMillis());
   }
 
   /** The report of a deletion waits, and must not undo the success of the Job that replaced it. */

@@ -6,6 +6,7 @@ import io.phial.controller.ApiServerClient.StatusException;
 import io.phial.controller.Blindness.Gap;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.math.BigInteger;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.HashMap;
@@ -22,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 final class Reflector<T> implements Runnable {
   /** As in client-go. */
   private static final int PAGE = 500;
+
+  /** A server that has lost etcd still answers pings. So no watch stays with one for long. */
+  private static final int TIMEOUTS_PER_WATCH = 3;
 
   final String kind;
   final ObjectCache<T> cache;
@@ -102,6 +106,9 @@ final class Reflector<T> implements Runnable {
 
   private void follow() throws InterruptedException {
     try {
+      if (!version.isEmpty() && isAheadOfServer()) {
+        version = "";
+      }
       if (version.isEmpty()) {
         list();
       }
@@ -121,6 +128,16 @@ final class Reflector<T> implements Runnable {
     } else {
       failure = e;
     }
+  }
+
+  /**
+   * Reads from etcd, and so fails if the server has lost it. After etcd was restored from a backup,
+   * a watch would wait in silence for a version that may never come.
+   */
+  private boolean isAheadOfServer() throws IOException, InterruptedException {
+    String latest = call(() -> api.list(path + "?limit=1", _ -> {})).text("/resourceVersion");
+    return (version + " " + latest).matches("\\d+ \\d+")
+        && new BigInteger(version).compareTo(new BigInteger(latest)) > 0;
   }
 
   private void list() throws IOException, InterruptedException {
@@ -143,7 +160,12 @@ final class Reflector<T> implements Runnable {
 
   private void watch() throws IOException, InterruptedException {
     var stream = new WatchStream(this::onEvent, this::onHeard);
-    String query = "?watch=true&allowWatchBookmarks=true&resourceVersion=" + encoded(version);
+    long seconds = api.timeout().multipliedBy(TIMEOUTS_PER_WATCH).toSeconds();
+    String query =
+        "?watch=true&allowWatchBookmarks=true&timeoutSeconds="
+            + seconds
+            + "&resourceVersion="
+            + encoded(version);
     WatchStream.End end = stream.await(call(() -> api.watch(path + query, stream)), api.timeout());
     if (end != WatchStream.End.CLOSED) {
       silences.incrementAndGet();
@@ -170,8 +192,6 @@ final class Reflector<T> implements Runnable {
       case "BOOKMARK" -> {}
       default -> {
         int code = object.number("/code", 0);
-        // A server whose history was restored from a backup may never reach our version.
-        version = object.text("/message").contains("Too large resource version") ? "" : version;
         throw new UncheckedIOException(new StatusException(code, object.text("/message"), ""));
       }
     }

@@ -224,6 +224,15 @@ class CronJobRunsTest implements PhialApi {
     assertThat(failures).hasSize(count).allMatch(text -> text.contains("deleted: Job shop/old"));
   }
 
+  @Test
+  void shouldTakeTheSuccessOfAJobThatEndedAndWentWhileNoWatchWasOpen() throws IOException {
+    create("a", "").edit("0 1 * * *", "UTC");
+    play(ofHours(1));
+    jobs.add(job("gone", nowMillis, "Running").deletedAt(nowMillis + 60_000));
+    play(ofMinutes(15));
+    assertThat(failures).isEmpty();
+  }
+
   private Played create(String name, String schedule) {
     return cronJobs.computeIfAbsent(name, Played::new).edit(schedule, "");
   }

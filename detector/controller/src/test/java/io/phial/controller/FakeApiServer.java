@@ -115,7 +115,7 @@ final class FakeApiServer implements AutoCloseable {
   }
 
   long lists(String plural) {
-    return targets.stream().filter(one -> one.contains("/" + plural + "?limit")).count();
+    return targets.stream().filter(one -> one.contains("/" + plural + "?limit=500")).count();
   }
 
   private void serve(Socket socket) {

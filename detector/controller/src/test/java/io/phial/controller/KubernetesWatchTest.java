@@ -56,13 +56,24 @@ class KubernetesWatchTest {
     start(SHORT);
     latest("pods").send("ADDED", object("a", 7, ""));
     await(() -> pods().contains("a"));
+    server.pages.put("pods?limit=1", "{\"metadata\": {\"resourceVersion\": \"9\"}}");
     FakeApiServer.Watch dead = latest("pods");
     dead.isSilent = true;
     await(() -> !server.watches("pods").getLast().equals(dead));
-    assertThat(latest("pods").target).endsWith("resourceVersion=7");
+    assertThat(latest("pods").target).endsWith("timeoutSeconds=3&resourceVersion=7");
     latest("pods").send("ADDED", object("b", 8, ""));
     await(() -> pods().contains("b"));
     assertThat(server.lists("pods")).isOne();
+  }
+
+  @Test
+  void shouldListAgainOnceEtcdWasRestoredFromABackup() throws Exception {
+    start(SHORT);
+    latest("pods").send("ADDED", object("lost", 7, ""));
+    await(() -> pods().contains("lost"));
+    server.pages.put(PODS, page("", object("restored", 1, "")));
+    latest("pods").isSilent = true;
+    await(() -> pods().equals(List.of("restored")));
   }
 
   @Test

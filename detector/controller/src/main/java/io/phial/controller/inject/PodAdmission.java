@@ -2,11 +2,14 @@ package io.phial.controller.inject;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.phial.common.LruMap;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,6 +25,8 @@ final class PodAdmission {
   /** Too long a time only delays what the agent does beyond the pod's own probe. */
   private static final int UNKNOWN_MIN_READY_SECONDS = 600;
 
+  private static final int NAMESPACES_MAX = 2_000;
+
   /** Names go into a path. */
   private static final String NAME = "[a-z0-9][a-z0-9.-]{0,252}";
 
@@ -34,6 +39,8 @@ final class PodAdmission {
   private final SidecarTemplate template;
   private final ObjectReader objects;
   private final Supplier<NodesContact> nodes;
+  private final Map<String, SidecarAnnotations> lastRead =
+      Collections.synchronizedMap(new LruMap<>(NAMESPACES_MAX));
 
   PodAdmission(SidecarTemplate template, ObjectReader objects, Supplier<NodesContact> nodes) {
     this.template = template;
@@ -46,9 +53,7 @@ final class PodAdmission {
     JsonNode pod = review.at("/request/object");
     String namespace = review.at("/request/namespace").asString("");
     List<String> warnings = new ArrayList<>(SidecarAnnotations.ofPod(pod).unreported(pod));
-    // A cache would miss a namespace that was created or annotated just before its pods.
-    SidecarAnnotations defaults =
-        SidecarAnnotations.ofNamespace(read("/api/v1/namespaces/", namespace, warnings));
+    SidecarAnnotations defaults = defaultsOf(namespace, warnings);
     ArrayNode patch =
         PodPatch.of(
             template, pod, defaults, nodes.get(), () -> minReadySeconds(pod, namespace, warnings));
@@ -62,6 +67,20 @@ final class PodAdmission {
       response.put("patch", Base64.getEncoder().encodeToString(patch.toString().getBytes(UTF_8)));
     }
     return answer;
+  }
+
+  /**
+   * Always asks, because a namespace may have been annotated just before its pods. A pod keeps its
+   * sidecar for good, so one refused request must not cost it the defaults.
+   */
+  private SidecarAnnotations defaultsOf(String namespace, List<String> warnings) {
+    JsonNode object = read("/api/v1/namespaces/", namespace, warnings);
+    SidecarAnnotations defaults = SidecarAnnotations.ofNamespace(object);
+    if (object.isMissingNode()) {
+      return lastRead.getOrDefault(namespace, defaults);
+    }
+    lastRead.put(namespace, defaults);
+    return defaults;
   }
 
   private int minReadySeconds(JsonNode pod, String namespace, List<String> warnings) {

@@ -33,6 +33,7 @@ class PodAdmissionTest {
   private final List<String> calls = new CopyOnWriteArrayList<>();
   private HttpServer server;
   private InjectorApi api;
+  private PodAdmission admission;
 
   @BeforeEach
   void start(@TempDir Path dir) throws IOException {
@@ -57,6 +58,7 @@ class PodAdmissionTest {
             "http://127.0.0.1:" + server.getAddress().getPort(),
             Files.writeString(dir.resolve("token"), "token\n"),
             HttpClient.newBuilder());
+    admission = new PodAdmission(PodPatchTest.TEMPLATE, api, () -> new NodesContact("", ""));
   }
 
   @AfterEach
@@ -96,6 +98,14 @@ class PodAdmissionTest {
   }
 
   @Test
+  void shouldKeepTheDefaultsOfANamespaceThroughARefusal() {
+    objects.put("/api/v1/namespaces/shop", "metadata: {annotations: {phial.io/eject: 'true'}}");
+    JsonNode patch = answer(PodPatchTest.pod("inject=true", "PROBED")).required("patch");
+    objects.clear();
+    assertThat(answer(PodPatchTest.pod("inject=true", "PROBED")).path("patch")).isEqualTo(patch);
+  }
+
+  @Test
   void shouldPublishItsCaOnlyWhenItDiffers() throws IOException {
     String path = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/hook";
     assertThatThrownBy(() -> api.publish("hook", "PEM")).hasMessageContaining("403");
@@ -109,10 +119,7 @@ class PodAdmissionTest {
   private JsonNode answer(JsonNode pod) {
     JsonNode review = YAML.readTree("request: {uid: u, namespace: shop}");
     review.withObject("/request").set("object", pod);
-    JsonNode response =
-        new PodAdmission(PodPatchTest.TEMPLATE, api, () -> new NodesContact("", ""))
-            .answer(review)
-            .path("response");
+    JsonNode response = admission.answer(review).path("response");
     assertThat(response.path("uid").asString()).isEqualTo("u");
     assertThat(response.path("allowed").asBoolean()).isTrue();
     return response;
