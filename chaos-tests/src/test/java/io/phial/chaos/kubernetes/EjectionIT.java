@@ -224,14 +224,7 @@ class EjectionIT {
   @Test
   @Order(6)
   void shouldStartPodsWithoutNodesAndEjectThemOnceTheNodesAreBack() throws Exception {
-    cluster.kubectl("-n phial scale statefulset/phial --replicas 0");
-    await(
-        "the nodes to stop",
-        () ->
-            cluster
-                .get("-n phial pods -l app.kubernetes.io/component=node")
-                .at("/items")
-                .isEmpty());
+    cluster.stopNodes();
     List<String> old = cluster.ready("web");
     cluster.kubectl("-n shop scale deployment/web --replicas 4");
     await("a new pod", () -> cluster.ready("web").size() == 4);

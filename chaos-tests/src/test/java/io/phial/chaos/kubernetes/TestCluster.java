@@ -162,6 +162,14 @@ final class TestCluster {
     await("a whole summary", () -> !api("/v1/summary").path("partial").asBoolean(true));
   }
 
+  /** Scales the nodes to zero, and waits until they have gone. */
+  void stopNodes() throws Exception {
+    kubectl("-n phial scale statefulset/phial --replicas 0");
+    await(
+        "the nodes to stop",
+        () -> get("-n phial pods -l app.kubernetes.io/component=node").path("items").isEmpty());
+  }
+
   /** Starts a receiver at {@code http://chat.shop.svc.cluster.local:8080/cgi-bin/post}. */
   void startChat() throws Exception {
     apply(CHAT.replace("BUSYBOX", BUSYBOX).replace("MACHINE", machines.get(0)));

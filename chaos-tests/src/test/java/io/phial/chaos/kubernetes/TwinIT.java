@@ -34,6 +34,8 @@ class TwinIT {
    */
   private static final int NOISE = 30;
 
+  private static final int RECOVERY_REQUESTS = 100;
+
   private static final String PROBE =
       "env: [{name: RELEASE, value: good}], readinessProbe: {httpGet: {path: /ready, port: 8080}, "
           + "periodSeconds: 2, failureThreshold: 5, initialDelaySeconds: %d},";
@@ -54,15 +56,22 @@ class TwinIT {
           .formatted(TestCluster.BUSYBOX);
 
   private enum Event {
-    ONE_SICK,
-    TWO_SICK,
-    ALL_SICK,
-    BAD_RELEASE,
-    BAD_RECREATE,
+    ONE_SICK(300),
+    TWO_SICK(300),
+    ALL_SICK(300),
+    RESTART(300),
+    BAD_RELEASE(450),
+    BAD_RECREATE(450),
     /** Each pod is available for a time, but never all together. */
-    BAD_LATE,
-    SLOW_START,
-    RESTART;
+    BAD_LATE(800),
+    SLOW_START(500);
+
+    /** The same number for both twins makes their failures comparable. */
+    final int requests;
+
+    Event(int requests) {
+      this.requests = requests;
+    }
 
     boolean isBad() {
       return name().startsWith("BAD");
@@ -108,14 +117,7 @@ class TwinIT {
   @Test
   @Order(2)
   void shouldDoNoWorseWithoutNodes() throws Exception {
-    cluster.kubectl("-n phial scale statefulset/phial --replicas 0");
-    await(
-        "the nodes to stop",
-        () ->
-            cluster
-                .get("-n phial pods -l app.kubernetes.io/component=node")
-                .at("/items")
-                .isEmpty());
+    cluster.stopNodes();
     playAll("nodes stopped");
   }
 
@@ -132,7 +134,9 @@ class TwinIT {
     for (List<Event> together :
         List.of(
             List.of(Event.ONE_SICK, Event.TWO_SICK, Event.ALL_SICK, Event.RESTART),
-            List.of(Event.BAD_RELEASE, Event.BAD_RECREATE, Event.BAD_LATE, Event.SLOW_START))) {
+            List.of(Event.BAD_RELEASE, Event.SLOW_START),
+            List.of(Event.BAD_RECREATE),
+            List.of(Event.BAD_LATE))) {
       List<Future<Outcome>> outcomes = new ArrayList<>();
       try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
         for (Event event : together) {
@@ -177,16 +181,17 @@ class TwinIT {
         case SLOW_START -> release(workload, "slow" + startMillis);
         case RESTART -> exec(pods.subList(0, 1), "(sleep 1; kill 1) >/dev/null 2>&1 &");
       }
-      // The same number of requests for both twins makes their failures comparable.
       boolean isRelease = event.isBad() || event == Event.SLOW_START;
-      awaitRequests(traffic, isRelease ? 900 : 300);
+      int count = event.requests;
+      awaitRequests(traffic, count);
       int ready = cluster.ready(workload).size();
       boolean isRolledOut = !isRelease || wasRolledOut(workload);
       if (!isRelease) {
         exec(cluster.pods(workload), "killall -CONT httpd; touch /tmp/ready /tmp/work");
-        awaitRequests(traffic, 400);
+        count += RECOVERY_REQUESTS;
+        awaitRequests(traffic, count);
       }
-      List<Traffic.Request> sent = traffic.since(0, it -> true).subList(0, isRelease ? 900 : 400);
+      List<Traffic.Request> sent = traffic.since(0, it -> true).subList(0, count);
       if (!isRolledOut) {
         cluster.kubectl("-n shop rollout undo deployment/" + workload);
         await("the rollback of " + workload, () -> isRolledOut(workload));
