@@ -182,16 +182,13 @@ class TwinIT {
         case RESTART -> exec(pods.subList(0, 1), "(sleep 1; kill 1) >/dev/null 2>&1 &");
       }
       boolean isRelease = event.isBad() || event == Event.SLOW_START;
-      int count = event.requests;
-      awaitRequests(traffic, count);
+      List<Traffic.Request> sent = new ArrayList<>(next(traffic, event.requests));
       int ready = cluster.ready(workload).size();
       boolean isRolledOut = !isRelease || wasRolledOut(workload);
       if (!isRelease) {
         exec(cluster.pods(workload), "killall -CONT httpd; touch /tmp/ready /tmp/work");
-        count += RECOVERY_REQUESTS;
-        awaitRequests(traffic, count);
+        sent.addAll(next(traffic, RECOVERY_REQUESTS));
       }
-      List<Traffic.Request> sent = traffic.since(0, it -> true).subList(0, count);
       if (!isRolledOut) {
         cluster.kubectl("-n shop rollout undo deployment/" + workload);
         await("the rollback of " + workload, () -> isRolledOut(workload));
@@ -201,8 +198,11 @@ class TwinIT {
     }
   }
 
-  private static void awaitRequests(Traffic traffic, int count) throws Exception {
-    await(count + " requests", () -> traffic.since(0, it -> true).size() >= count);
+  /** Counts from now, because kubectl may have taken seconds longer for one twin. */
+  private static List<Traffic.Request> next(Traffic traffic, int count) throws Exception {
+    long nowMillis = System.currentTimeMillis();
+    await(count + " requests", () -> traffic.since(nowMillis, it -> true).size() >= count);
+    return traffic.since(nowMillis, it -> true).subList(0, count);
   }
 
   private void release(String workload, String release) throws Exception {
