@@ -95,7 +95,7 @@ class EjectionIT {
     for (JsonNode pod : cluster.get("-n shop pods -l app!=chat").path("items")) {
       if (!pod.path("metadata").has("deletionTimestamp")) {
         cluster.exec(
-            pod.at("/metadata/name").asText(), "rm -f /tmp/bad /tmp/flaky; killall -CONT httpd");
+            pod.at("/metadata/name").asText(), "rm -f /tmp/bad /tmp/flaky; " + Manifests.THAW);
       }
     }
   }
@@ -123,7 +123,7 @@ class EjectionIT {
   @Order(3)
   void shouldEjectAFrozenPodUntilItRecovers() throws Exception {
     for (int run = 0; run < RUNS; run++) {
-      sicken("frozen", "killall -STOP httpd", 45);
+      sicken("frozen", Manifests.FREEZE, 45);
     }
   }
 
@@ -175,7 +175,7 @@ class EjectionIT {
         "its successor",
         () -> !cluster.ready("slow").isEmpty() && !cluster.ready("slow").contains(old));
     await("the goodbye", () -> cluster.verdict("shop/slow/" + old).equals("LEFT"));
-    cluster.exec(cluster.ready("slow").get(0), "killall -STOP httpd");
+    cluster.exec(cluster.ready("slow").get(0), Manifests.FREEZE);
     await(
         "the page",
         () ->
@@ -197,7 +197,7 @@ class EjectionIT {
       List<String> pods = cluster.ready("hangs");
       long startMillis = System.currentTimeMillis();
       for (String pod : pods) {
-        cluster.exec(pod, "killall -STOP httpd");
+        cluster.exec(pod, Manifests.FREEZE);
       }
       if (!ALERTMANAGER.isEmpty()) {
         await("Alertmanager", () -> alertmanager().contains("shop/hangs"));

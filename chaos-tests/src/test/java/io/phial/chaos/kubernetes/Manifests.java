@@ -10,6 +10,11 @@ final class Manifests {
 
   static final String WAIT = "sleep 9999 & wait";
 
+  /** {@code killall} fails if the process of one request ends just before its signal. */
+  static final String FREEZE = "killall -STOP httpd || true";
+
+  static final String THAW = "killall -CONT httpd || true";
+
   private Manifests() {}
 
   static String on(String machine) {

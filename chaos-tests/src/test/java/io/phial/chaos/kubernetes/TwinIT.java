@@ -160,6 +160,9 @@ class TwinIT {
         .assertThat(List.of(phial.isRolledOut, plain.isRolledOut))
         .as(line)
         .containsOnly(!event.isBad());
+    if (event.name().endsWith("SICK")) {
+      softly.assertThat(plain.ready).as(line).isLessThan(3);
+    }
     boolean mayKeep = title.equals("with nodes");
     if (!mayKeep || event != Event.BAD_LATE) {
       int ready = (mayKeep && event == Event.ALL_SICK) ? 3 : plain.ready;
@@ -173,8 +176,8 @@ class TwinIT {
     try (var traffic = new Traffic(cluster, workload, "/work", REQUEST_PERIOD)) {
       long startMillis = System.currentTimeMillis();
       switch (event) {
-        case ONE_SICK -> exec(pods.subList(0, 1), "killall -STOP httpd");
-        case TWO_SICK -> exec(pods.subList(0, 2), "killall -STOP httpd");
+        case ONE_SICK -> exec(pods.subList(0, 1), Manifests.FREEZE);
+        case TWO_SICK -> exec(pods.subList(0, 2), Manifests.FREEZE);
         case ALL_SICK -> exec(pods, "rm /tmp/ready /tmp/work");
         case BAD_RELEASE, BAD_RECREATE -> release(workload, "bad" + startMillis);
         case BAD_LATE -> release(workload, "bad-late" + startMillis);
@@ -186,7 +189,7 @@ class TwinIT {
       int ready = cluster.ready(workload).size();
       boolean isRolledOut = !isRelease || wasRolledOut(workload);
       if (!isRelease) {
-        exec(cluster.pods(workload), "killall -CONT httpd; touch /tmp/ready /tmp/work");
+        exec(cluster.pods(workload), "touch /tmp/ready /tmp/work; " + Manifests.THAW);
         sent.addAll(next(traffic, RECOVERY_REQUESTS));
       }
       if (!isRolledOut) {
