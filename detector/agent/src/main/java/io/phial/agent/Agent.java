@@ -90,6 +90,10 @@ final class Agent implements AutoCloseable {
             config.exitWait().toNanos(),
             System::nanoTime);
     reporter.podEndsWhen(() -> PreStopHook.hasBegun(config.endingFile()));
+    // The end of a Job's pod follows its failure, and must not hide that.
+    if (!config.endingFile().isEmpty() && !config.isJob()) {
+      reporter.letFailuresWait();
+    }
     this.failures =
         new FailedCheckReporter(this::sendDown, System.nanoTime() + config.startLimit().toNanos());
     this.peers =

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An exit is clean if the program ({@link #leave}) or its supervisor ({@link #ending}) announced
  * it, or if the supervisor does so shortly afterwards, as the kubelet does when a Job ends. It is
- * never clean if the exit status shows a failure. Call {@link #look} and {@link #glance} from one
- * thread; the other methods are thread-safe. They may block while a final message is sent, but
- * never wait for a check.
+ * never clean if the exit status shows a failure, unless the pod is being deleted. Call {@link
+ * #look} and {@link #glance} from one thread; the other methods are thread-safe. They may block
+ * while a final message is sent, but never wait for a check.
  */
 final class LivenessReporter {
   /** The state of the program. */
@@ -52,6 +52,7 @@ final class LivenessReporter {
   private volatile BooleanSupplier isPodEnding = () -> false;
   private volatile Consumer<WatchResult> onCheck = seen -> {};
   private volatile boolean isBeatingApart;
+  private volatile boolean isFailureWaiting;
   private long birth;
   private volatile String detail = "not checked yet";
   private volatile long incarnations;
@@ -117,6 +118,14 @@ final class LivenessReporter {
     isPodEnding = condition;
   }
 
+  /**
+   * Lets an exit with a failing status wait for the pod's end too. The deletion of a pod may kill
+   * its program before the agent learns of it.
+   */
+  void letFailuresWait() {
+    isFailureWaiting = true;
+  }
+
   /** Names who else gets the result of each full check. It must not block. */
   void alsoTell(Consumer<WatchResult> listener) {
     onCheck = listener;
@@ -176,9 +185,9 @@ final class LivenessReporter {
       return;
     }
     if (seen.is(State.CRASHED) && sender != null) {
-      exit = null;
-      end(false, seen.detail());
-      move(Phase.GONE, seen);
+      exitNanos = exit == null ? clock.getAsLong() : exitNanos;
+      exit = seen;
+      settleExit(false);
       return;
     }
     settleExit((seenBirth != 0 && seenBirth != birth) || seen.is(State.ALIVE));
@@ -258,14 +267,18 @@ final class LivenessReporter {
   private synchronized void settleExit(boolean restarted) {
     WatchResult seen = exit;
     HeartbeatSender open = sender;
-    if (seen == null || open == null || leaveWithPod()) {
+    if (seen == null || open == null) {
       return;
     }
-    if (restarted || clock.getAsLong() - exitNanos >= exitWaitNanos) {
+    boolean isFailure = seen.is(State.CRASHED) && !isFailureWaiting;
+    if (!isFailure && leaveWithPod()) {
+      return;
+    }
+    if (isFailure || restarted || clock.getAsLong() - exitNanos >= exitWaitNanos) {
       exit = null;
       end(false, seen.detail());
       move(Phase.GONE, seen);
-    } else if (ending) {
+    } else if (ending && !seen.is(State.CRASHED)) {
       endWithPod(open);
     }
   }

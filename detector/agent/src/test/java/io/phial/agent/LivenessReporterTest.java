@@ -15,6 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class LivenessReporterTest {
   private final List<String> said = new ArrayList<>();
@@ -342,6 +344,25 @@ class LivenessReporterTest {
     nowNanos = 9;
     reporter.look();
     assertThat(drain()).containsExactly("1 beat ");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, '1 left ended with its pod, exit code unknown'", "false, 1 gone killed"})
+  void shouldWaitToSeeWhetherItsPodsDeletionHasKilledTheProgram(boolean isDeleted, String last) {
+    reporter =
+        new LivenessReporter(
+            List.of(process, port), null, this::sender, log, "", 10, () -> nowNanos);
+    reporter.letFailuresWait();
+    bothAlive(5);
+    drain();
+    process.next = WatchResult.crashed("killed");
+    reporter.glance();
+    reporter.ending();
+    assertThat(drain()).isEmpty();
+    reporter.podEndsWhen(() -> isDeleted);
+    nowNanos = 10;
+    reporter.glance();
+    assertThat(drain()).containsExactly(last);
   }
 
   @Test
