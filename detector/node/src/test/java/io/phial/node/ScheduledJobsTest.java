@@ -387,7 +387,7 @@ class ScheduledJobsTest {
     assertThat(printed)
         .asString(StandardCharsets.ISO_8859_1)
         .isEqualTo("[B\303\274ro][\3771][][a\\n *\n]");
-    assertThat(history("j").toString()).contains("run succeeded");
+    until("the success in the history", () -> history("j").toString().contains("run succeeded"));
   }
 
   @Test
