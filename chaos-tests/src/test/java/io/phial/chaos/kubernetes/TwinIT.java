@@ -38,7 +38,7 @@ class TwinIT {
 
   private static final String PROBE =
       "env: [{name: RELEASE, value: good}], readinessProbe: {httpGet: {path: /ready, port: 8080}, "
-          + "periodSeconds: 2, failureThreshold: 5, initialDelaySeconds: %d},";
+          + "periodSeconds: 2, failureThreshold: 5, initialDelaySeconds: %s},";
 
   /**
    * A bad release fails after 8 s, and a late one starts 25 s before that. A slow one passes its
