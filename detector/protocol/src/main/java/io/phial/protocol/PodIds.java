@@ -4,6 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32;
@@ -35,8 +37,14 @@ public final class PodIds {
   private static final int HASH_BYTES = 6;
   private static final int GENERATED_CHARS_MAX = 63;
   private static final String RANDOM = "[b-df-hj-np-tv-xz24-9]{5}";
-  private static final Pattern OF_DAEMON_SET = Pattern.compile("-" + RANDOM);
-  private static final Pattern OF_STATEFUL_SET = Pattern.compile("-\\d+");
+
+  /** What follows the workload's name in those of its pods, by kind. */
+  private static final List<Map.Entry<String, Pattern>> ENDINGS =
+      List.of(
+          Map.entry("deployment", Pattern.compile("-[b-df-hj-np-tv-xz4-9]{1,10}-" + RANDOM)),
+          Map.entry("statefulset", Pattern.compile("-\\d+")),
+          Map.entry("daemonset", Pattern.compile("-" + RANDOM)),
+          Map.entry("job", Pattern.compile("(-\\d{1,6})?-" + RANDOM)));
 
   /** A CronJob appends the minutes since 1970, maybe cut. A Deployment's hash has no 2 or 3. */
   private static final Pattern OF_CRON_JOB = Pattern.compile("-[23]\\d{4,7}-?" + RANDOM);
@@ -54,21 +62,22 @@ public final class PodIds {
   }
 
   /**
-   * Returns the kind of workload that gives its pods such a name: {@code statefulset}, {@code
-   * daemonset}, {@code cronjob}, or else empty. A Job names its pods as a DaemonSet does.
+   * Returns the kinds of workload, in lower case, that give their pods such a name. It is empty if
+   * the name does not tell.
    */
-  public static String kindOf(String group, String pod) {
+  public static List<String> kindsOf(String group, String pod) {
     String workload = group.substring(group.indexOf('/') + 1);
     String end = pod.startsWith(workload) ? pod.substring(workload.length()) : "";
     if (OF_CRON_JOB.matcher(end).matches()) {
-      return "cronjob";
+      return List.of("cronjob");
     } else if (pod.length() >= GENERATED_CHARS_MAX) {
       // Kubernetes may have cut a Deployment's hash out of a long name.
-      return "";
-    } else if (OF_DAEMON_SET.matcher(end).matches()) {
-      return "daemonset";
+      return List.of();
     }
-    return OF_STATEFUL_SET.matcher(end).matches() ? "statefulset" : "";
+    return ENDINGS.stream()
+        .filter(kind -> kind.getValue().matcher(end).matches())
+        .map(Map.Entry::getKey)
+        .toList();
   }
 
   /**

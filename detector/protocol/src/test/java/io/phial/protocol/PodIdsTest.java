@@ -15,7 +15,7 @@ class PodIdsTest {
     "52, -29456789-, x7k2p, cronjob",
     "48, -59456789-, x7k2p, ''",
     "52, -59456789-, 24567, ''",
-    "56, -, x7k2p, daemonset",
+    "56, -, x7k2p, daemonset job",
     "57, -59456789-, x7k2p, ''"
   })
   void shouldFindTheKindUnlessADeploymentCouldGiveTheSameName(
@@ -23,6 +23,6 @@ class PodIdsTest {
     String workload = "w".repeat(chars);
     String start = workload + middle;
     String pod = start.substring(0, Math.min(58, start.length())) + random;
-    assertThat(PodIds.kindOf("shop/" + workload, pod)).isEqualTo(kind);
+    assertThat(String.join(" ", PodIds.kindsOf("shop/" + workload, pod))).isEqualTo(kind);
   }
 }

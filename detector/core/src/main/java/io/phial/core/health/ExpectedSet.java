@@ -4,6 +4,7 @@ import io.phial.protocol.ClientIds;
 import io.phial.protocol.PodIds;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -40,18 +41,26 @@ public record ExpectedSet(
     }
     int last = id.lastIndexOf('/');
     String plain = PodIds.hasWorkload(id) ? id.substring(0, last) : "";
-    String kind =
-        (plain.isEmpty() || managed.isEmpty()) ? "" : PodIds.kindOf(plain, id.substring(last + 1));
-    if (!kind.isEmpty()) {
-      String own = PodIds.withKind(plain, kind);
-      if (managed.contains(plain) && (managed.contains(own) || clients.contains(own))) {
-        found.remove(plain);
-      }
-      if (managed.contains(own)) {
-        found.add(own);
-      }
+    if (!plain.isEmpty() && !managed.isEmpty()) {
+      withKind(plain, id.substring(last + 1))
+          .ifPresent(own -> {
+            if (managed.contains(plain)) {
+              found.remove(plain);
+            }
+            if (managed.contains(own)) {
+              found.add(own);
+            }
+          });
     }
     return found;
+  }
+
+  /** Returns the id of a pod's workload, if that has its kind in it. */
+  private Optional<String> withKind(String plain, String pod) {
+    return PodIds.kindsOf(plain, pod).stream()
+        .map(kind -> PodIds.withKind(plain, kind))
+        .filter(own -> managed.contains(own) || clients.contains(own))
+        .findFirst();
   }
 
   /** Returns whether a group with a minimum covers an id. */

@@ -133,10 +133,13 @@ public final class EjectionService {
             .map(ClientJson::id)
             .collect(Collectors.toSet());
     String plain = Expectation.groupOf(prefix);
-    String kind = PodIds.kindOf(plain, request.id().substring(prefix.length()));
+    List<String> kinds = PodIds.kindsOf(plain, request.id().substring(prefix.length()));
     // A workload keeps its kind in its id after its namesake has gone.
-    String id = expectations.groups().containsKey(plain) ? plain : PodIds.withKind(plain, kind);
-    Expectation expected = expectations.groups().get(id);
+    Expectation expected =
+        Stream.concat(Stream.of(plain), kinds.stream().map(kind -> PodIds.withKind(plain, kind)))
+            .flatMap(id -> Stream.ofNullable(expectations.groups().get(id)))
+            .findFirst()
+            .orElse(null);
     ControllerStatus management = expected == null ? null : expected.management();
     var group =
         management == null
