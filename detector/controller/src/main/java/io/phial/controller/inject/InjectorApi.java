@@ -64,9 +64,13 @@ final class InjectorApi implements PodAdmission.ObjectReader {
     if (!(object.at("/webhooks/0/clientConfig") instanceof ObjectNode config)) {
       throw new IOException("the MutatingWebhookConfiguration " + webhook + " is missing");
     }
-    String bundle = Base64.getEncoder().encodeToString(ca.getBytes(UTF_8));
-    if (!config.path("caBundle").asString("").equals(bundle)) {
-      config.put("caBundle", bundle);
+    String trusted =
+        new String(Base64.getDecoder().decode(config.path("caBundle").asString("")), UTF_8);
+    if (!trusted.contains(ca.strip())) {
+      // Replicas get a new certificate up to a minute apart, so the previous one must stay valid.
+      String previous = trusted.split("(?<=-----END CERTIFICATE-----)", 2)[0];
+      String bundle = (ca.strip() + "\n" + previous).strip();
+      config.put("caBundle", Base64.getEncoder().encodeToString(bundle.getBytes(UTF_8)));
       var _ = send("PUT", path, object.toString());
     }
   }

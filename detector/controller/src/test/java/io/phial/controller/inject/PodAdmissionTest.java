@@ -116,6 +116,20 @@ class PodAdmissionTest {
     assertThat(calls).containsOnlyOnce("PUT");
   }
 
+  @Test
+  void shouldTrustThePreviousCertificateWhileItsReplicasChange() throws IOException {
+    String path = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/hook";
+    objects.put(path, "webhooks: [{clientConfig: {}}]");
+    for (String ca : List.of("first", "old", "new", "old", "new")) {
+      api.publish("hook", ca + "\n-----END CERTIFICATE-----\n");
+    }
+    String bundle = YAML.readTree(objects.get(path)).findValue("caBundle").asString();
+    assertThat(new String(Base64.getDecoder().decode(bundle), UTF_8))
+        .containsSubsequence("new", "old")
+        .doesNotContain("first");
+    assertThat(calls).filteredOn("PUT"::equals).hasSize(3);
+  }
+
   private JsonNode answer(JsonNode pod) {
     JsonNode review = YAML.readTree("request: {uid: u, namespace: shop}");
     review.withObject("/request").set("object", pod);
