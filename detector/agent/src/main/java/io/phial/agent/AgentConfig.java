@@ -58,7 +58,7 @@ import org.jspecify.annotations.Nullable;
  * @param healthPort 0 for none
  * @param poll the time between background queries for the program's own group
  * @param endingFile what the {@link PreStopHook} writes; empty unless the agent is a sidecar
- * @param isJob whether its pod belongs to a Job
+ * @param isJob whether its pod runs to completion, as that of a Job does
  * @param credentials the token and the trusted certificates
  */
 record AgentConfig(
@@ -312,7 +312,8 @@ record AgentConfig(
     }
 
     private static boolean isJob(Map<String, String> environment) {
-      return !environment.getOrDefault("KUBERNETES_JOB_NAME", "").isEmpty();
+      return environment.containsKey("POD_RUNS_ONCE")
+          || !environment.getOrDefault("KUBERNETES_JOB_NAME", "").isEmpty();
     }
 
     // The kubelet polls containers once a second, so it may need seconds to stop a sidecar. Only

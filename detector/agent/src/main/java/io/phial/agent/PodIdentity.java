@@ -21,7 +21,7 @@ final class PodIdentity {
       Map<AgentOption, String> texts, Map<String, String> environment, List<String> problems) {
     String annotation = environment.get("POD_WRONG_ANNOTATION");
     if (annotation != null) {
-      problems.add("the annotation " + annotation + " is unknown, or its value is unreadable");
+      problems.add("the annotation " + annotation + " is unknown, or its value is invalid");
     }
     String pod = texts.getOrDefault(AgentOption.NAME, "");
     String workload = environment.getOrDefault("PHIAL_AGENT_WORKLOAD", "").strip();

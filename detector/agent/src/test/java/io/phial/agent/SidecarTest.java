@@ -113,6 +113,13 @@ class SidecarTest {
   }
 
   @Test
+  void shouldTreatAnyPodThatRunsOnceAsAJob() throws Exception {
+    assertThat(load("step").isJob()).isFalse();
+    environment.put("POD_RUNS_ONCE", "true");
+    assertThat(load("step").isJob()).isTrue();
+  }
+
+  @Test
   void shouldNotFailAJobForAWrongSetting() throws Exception {
     try (var node = ServerSocketChannel.open()) {
       node.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))

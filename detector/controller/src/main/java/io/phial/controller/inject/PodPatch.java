@@ -109,6 +109,7 @@ final class PodPatch {
       String without = annotations.hasCheck() ? "" : "none";
       variables.put("POD_PROBE", probes.isEmpty() ? without : probes.getFirst().text());
     }
+    variables.put("POD_RUNS_ONCE", SidecarDemand.runsToCompletion(pod) ? "true" : "");
     variables.put("POD_PORT", peerPort());
     variables.put("POD_START_SECONDS", Long.toString(StartAllowance.seconds(pod)));
     return variables;

@@ -100,6 +100,8 @@ class PodPatchTest {
           | agent-port=7171 | | PHIAL_AGENT_PORT | 7171
           | tcp=80 agent-cpu-limit=x | | POD_WRONG_ANNOTATION |
           | tcp=80 | | PHIAL_AGENT_EXIT_WAIT |
+          | tcp=80 | | POD_RUNS_ONCE |
+          | tcp=80 | restartPolicy: Never, PROBED | POD_RUNS_ONCE | true
           | tcp=80 | terminationGracePeriodSeconds: 9 | PHIAL_AGENT_EXIT_WAIT | 10s
           | tcp=80 | containers: [{ports: [{containerPort: 1, protocol: UDP}, {containerPort: 2}, {name: http, containerPort: 3}]}] | POD_PORT | 3
           | inject=true | containers: [{ports: [{containerPort: 1}]}, {ports: [{containerPort: 2}], livenessProbe: {tcpSocket: {port: 3}}}] | POD_PORT | 2
