@@ -39,6 +39,7 @@ public final class Receivers {
 
   private final History history;
   private final Set<String> openGrouped = ConcurrentHashMap.newKeySet();
+  private final Map<JsonNode, JsonNode> latestPages = new ConcurrentHashMap<>();
 
   /** From now on, the history's rules demand that both are told of all that fails. */
   public Receivers(History history) {
@@ -57,10 +58,22 @@ public final class Receivers {
       if (path.equals(CHAT)) {
         body.lines().forEach(line -> readChat(line, atMillis));
       } else {
-        JSON.readTree(body).forEach(alert -> history.add(paged(alert, atMillis)));
+        JSON.readTree(body).forEach(alert -> readPage(alert, atMillis));
       }
     } catch (IOException | RuntimeException e) {
       history.couldNotCheck("a receiver could not read a message: " + e);
+    }
+  }
+
+  /**
+   * Nodes repeat an end for five minutes, which changes nothing for an Alertmanager. A repeat that
+   * follows other news of its alert would, so that one counts.
+   */
+  private void readPage(JsonNode alert, long atMillis) {
+    Notification notice = paged(alert, atMillis);
+    boolean isRepeat = alert.equals(latestPages.put(alert.path("labels"), alert));
+    if (notice.isOpen() || !isRepeat) {
+      history.add(notice);
     }
   }
 
